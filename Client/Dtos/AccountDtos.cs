@@ -12,8 +12,7 @@ internal sealed record InvitationRequest(
 internal sealed record PasswordResetRequest(string? Name);
 
 /// <param name="CanSetPassword">False for a guest link, which signs in a single browser without modifying the user account.</param>
-internal sealed record InvitationDto(
-    string Url, string Name, string Role, DateTimeOffset Until, bool CanSetPassword, ScopeDto? Scope, IReadOnlyList<string> Warnings);
+internal sealed record InvitationDto(string Url, string Name, string Role, DateTimeOffset Until, bool CanSetPassword, ScopeDto? Scope);
 
 /// <summary>The name patterns and labels of the nodes and checks that a user or token is limited to.</summary>
 internal sealed record ScopeDto(IReadOnlyList<string> Nodes, IReadOnlyList<string> Checks);

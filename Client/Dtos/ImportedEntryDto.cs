@@ -4,9 +4,9 @@ namespace ClusterMonitor.Client.Dtos;
 
 /// <summary>One line of the report of <c>clustermonitor import</c>.</summary>
 /// <param name="Source">The file and line that define the entry.</param>
-/// <param name="Status"><c>working</c>, <c>no-data</c>, <c>inlined</c> or <c>unsupported</c>.</param>
+/// <param name="Status"><c>working</c>, <c>no-data</c>, <c>inlined</c>, <c>conflict</c> or <c>unsupported</c>.</param>
 /// <param name="Change"><c>created</c>, <c>updated</c>, <c>unchanged</c> or <c>skipped</c>.</param>
-/// <param name="Reason">The reason why the entry is not supported.</param>
+/// <param name="Reason">The reason why the entry was skipped.</param>
 internal sealed record ImportedEntryDto(
     string Kind,
     string Name,
@@ -26,6 +26,7 @@ internal sealed record ImportedEntryDto(
             ImportStatus.Working => "working",
             ImportStatus.NoData => "no-data",
             ImportStatus.Inlined => "inlined",
+            ImportStatus.Conflict => "conflict",
             _ => "unsupported",
         },
         entry.Change.Length > 0 ? entry.Change : "skipped",
@@ -39,7 +40,7 @@ internal sealed record ImportedEntryDto(
 /// <param name="AppriseUrl">The Apprise API server for notification services that have no built-in receiver.</param>
 /// <param name="Variables">The values of the environment variables in a Gatus config.</param>
 /// <param name="Jobs">Mappings of Prometheus job names, in the format OLD=NEW.</param>
-/// <param name="Replace">Whether to replace a different imported check, receiver or schedule that has the same name.</param>
+/// <param name="Replace">Whether to replace a different imported check, receiver, schedule or rule that has the same name.</param>
 internal sealed record ImportRequest(
     IReadOnlyList<ImportFileDto>? Files,
     string? Name = null,

@@ -22,7 +22,7 @@ internal sealed class ImportHandler(ConfigService service, BoardRequestHandler b
         { Jobs.Count: > 0, Format: "uptime-kuma" or "gatus" } => "jobs",
         { Variables.Count: > 0, Format: "prometheus-rules" or "grafana" or "uptime-kuma" } => "variables",
         { AppriseUrl.Length: > 0, Format: "prometheus-rules" or "grafana" } => "apprise_url",
-        { Replace: true, Format: "prometheus-rules" or "grafana" } => "replace",
+        { Replace: true, Format: "grafana" } => "replace",
         _ => null,
     };
 
@@ -55,12 +55,14 @@ internal sealed class ImportHandler(ConfigService service, BoardRequestHandler b
         var warnings = Store(request, valid, caller);
         foreach (var (entry, _) in valid)
         {
-            entry.Status = entry.MissingMetrics.Count > 0 ? ImportStatus.NoData : ImportStatus.Working;
             if (entry.Reason.Length > 0)
             {
-                entry.Status = ImportStatus.Unsupported;
                 entry.Reason = entry.Reason.Replace($"rules.{entry.Name}.query", "expr", StringComparison.Ordinal);
                 entry.MissingMetrics.Clear();
+            }
+            else if (entry.MissingMetrics.Count > 0)
+            {
+                entry.Status = ImportStatus.NoData;
             }
         }
 

@@ -46,6 +46,27 @@ internal static class ImportIdentity
         .Select(field => field.Path is ["labels", var label] ? $"labels.{label}" : field.Path[0])
         .Distinct();
 
+    /// <summary>Keeps the settings that were added to a previously imported rule, such as overrides or <c>enabled</c>.</summary>
+    /// <exception cref="ControlPlane.Store.ConfigError">The stored rule has a different condition.</exception>
+    public static HoconObject MergeRule(PlannedEntry entry, HoconObject imported, HoconObject stored, bool replace)
+    {
+        var added = stored.Fields.Where(field => !PrometheusRuleConverter.ImportedKeys.Contains(field.Key)).ToList();
+        if (stored.Find(["query"]) is not HoconScalar { Text: var query } || added.Exists(field => field.Key is "above" or "below"))
+        {
+            throw entry.ReportConflict(
+                "the rule with this name has a different kind of condition; delete it, or rename the alert in the file");
+        }
+
+        if (query != (imported.Find(["query"]) as HoconScalar)?.Text && query != entry.OriginalQuery)
+        {
+            entry.Note(replace
+                ? $"replaces the query {query}"
+                : throw entry.ReportConflict($"the rule with this name has another query; add --replace, or rename the alert: {query}"));
+        }
+
+        return new HoconObject([.. imported.Fields, .. added], default);
+    }
+
     /// <summary>Returns the name under which an entry replaces nothing that differs, unless the caller asked for that.</summary>
     /// <param name="findStored">Returns the stored body for a name, or null.</param>
     /// <param name="isPlanned">Returns whether another entry of the import has a name.</param>

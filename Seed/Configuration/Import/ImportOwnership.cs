@@ -74,7 +74,7 @@ internal sealed class ImportOwnership(ConfigService service, string format)
 
         var owner = origin is null ? "was not imported" : $"was imported from {origin.Format} {origin.SourceId}".TrimEnd();
         var alternative = kind == BoardFormat.Kind ? "choose another name (CLI: --name)" : "rename one of them";
-        throw SourceRecord.Unsupported($"an entry that {owner} has this name; delete it, or {alternative}");
+        throw entry.ReportConflict($"an entry that {owner} has this name; delete it, or {alternative}");
     }
 
     private static string GetText(HoconValue? body, params string[] path) =>

@@ -199,16 +199,6 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
 
     private static HoconObject Parse(ConfigItem item) => HoconReader.Read(item.Body, item.Name);
 
-    /// <summary>Keeps the settings that were added to a previously imported rule, such as overrides or <c>enabled</c>.</summary>
-    private static HoconObject MergeRule(HoconObject imported, HoconObject stored)
-    {
-        var added = stored.Fields.Where(field => !PrometheusRuleConverter.ImportedKeys.Contains(field.Key)).ToList();
-        Require(
-            stored.TryGet("query", out _) && !added.Exists(field => field.Key is "above" or "below"),
-            "the rule with this name has a different kind of condition; delete it, or rename the alert in the file");
-        return new HoconObject([.. imported.Fields, .. added], default);
-    }
-
     /// <summary>Reports only the keys, because their values can be secret.</summary>
     private static void NoteChanges(PlannedEntry entry, HoconObject imported, HoconObject stored)
     {
@@ -349,7 +339,11 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         {
             entry.Skip(outcome.Error ?? "");
             entry.Report.Change = outcome.Change;
-            entry.Report.Status = entry.IsSkipped ? ImportStatus.Unsupported : ImportStatus.Working;
+            if (entry.Report.Status != ImportStatus.Conflict)
+            {
+                entry.Report.Status = entry.IsSkipped ? ImportStatus.Unsupported : ImportStatus.Working;
+            }
+
             foreach (var warning in outcome.Warnings.Where(text => text.StartsWith(RoutesKind.UnreachablePrefix, StringComparison.Ordinal)))
             {
                 entry.Note(warning);
@@ -374,13 +368,15 @@ internal sealed class ImportPlan(ImportConfig request, ConfigService service)
         }
 
         var stored = Parse(current);
-        Require(current.Source != ConfigItemSource.Default, "a built-in entry has this name; choose another name");
+        if (current.Source == ConfigItemSource.Default)
+        {
+            throw entry.ReportConflict("a built-in entry has this name; choose another name");
+        }
+
         _ownership.EnsureOwned(entry, body, stored);
         if (kind == RulesDocument.RulesKey)
         {
-            var previousQuery = (stored.Find(["query"]) as HoconScalar)?.Text;
-            entry.NoteIf(previousQuery != (body.Find(["query"]) as HoconScalar)?.Text, $"replaces the query {previousQuery}");
-            return MergeRule(body, stored);
+            return ImportIdentity.MergeRule(entry, body, stored, request.Replace);
         }
 
         var keptKeys = Array.Find(Kinds, known => known.Name == kind).KeptKeys;

@@ -87,6 +87,13 @@ internal sealed class PlannedEntry(ImportedEntry report, ImportOrigin origin)
 
     public void Skip(string reason) => Report.Reason = Clean(reason, MaxTextLength);
 
+    /// <summary>Records that a different entry has this name, and returns the error that skips this one.</summary>
+    public ConfigError ReportConflict(string reason)
+    {
+        Report.Status = ImportStatus.Conflict;
+        return new ConfigError(QueryRefusal.Conflict, reason);
+    }
+
     /// <summary>Runs a conversion step, and skips the entry if the step throws <see cref="ConfigError"/>.</summary>
     public PlannedEntry Convert(Action<PlannedEntry> step)
     {

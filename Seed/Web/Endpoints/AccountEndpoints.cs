@@ -109,7 +109,6 @@ internal sealed class AccountEndpoints(WebSettings settings, AccountService acco
             invitation.Rights.Role.Name,
             invitation.ExpiresAt,
             CanSetPassword: invitation.User is not null,
-            ToDto(invitation.Rights.Scope),
-            invitation.Warnings);
+            ToDto(invitation.Rights.Scope));
     }
 }

@@ -66,10 +66,8 @@ internal sealed class AccountService(
     public Task RemoveSecondFactorAsync(Credential credential, IPAddress address, string password, string code) =>
         ChangeSecondFactorAsync(credential, address, password, "second-factor.delete", () => sessions.RemoveSecondFactor(credential, code));
 
-    public CreatedInvitation Invite(Caller caller, InvitationOptions options) => CreateInvitation(
-        caller,
-        () => accounts.Invite(options, caller.Name, (snapshot, user) =>
-            UserKind.EnsureAdminRemains(snapshot, caller, snapshot.Users.Find(user.Name), user, time.GetUtcNow())));
+    public CreatedInvitation Invite(Caller caller, InvitationOptions options) =>
+        CreateInvitation(caller, () => accounts.Invite(options, caller.Name));
 
     public CreatedInvitation CreateResetLink(Caller caller, string userName) =>
         CreateInvitation(caller, () => accounts.CreateResetLink(userName, caller.Name));

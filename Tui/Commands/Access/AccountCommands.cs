@@ -66,11 +66,6 @@ internal static class AccountCommands
             var link = await seed.AskAsync<SignInLink>(invitation, RequestTimeout).ConfigureAwait(false);
             await UnmatchedNameReporter.ReportAsync(run, seed, invitation).ConfigureAwait(false);
             await run.PrintAsync(link.Url).ConfigureAwait(false);
-            foreach (var warning in link.Warnings)
-            {
-                run.Context.WriteError($"warning: {warning}");
-            }
-
             var effect = AccountEntry.DescribeEffect(link);
             run.Context.WriteRemark($"This link {effect}. It works once and expires at {FormatTime(Json.ToTimestamp(link.ExpiresMs))}.");
             if (link.UserExpiresMs > 0)

@@ -12,8 +12,13 @@ internal static class ImportCommand
     {
         var files = new Argument<string[]>("FILE") { Description = "Rule files in YAML format", Arity = ArgumentArity.OneOrMore };
         var rules = group.AddCommand("prometheus-rules", "Import the alerting rules from Prometheus rule files");
-        rules.Add(files);
-        ConfigureQueryImport(rules, "rule", run => new ImportConfig { Files = { ReadFiles(run.Arguments.GetValue(files)!) } });
+        var replace = new Option<bool>("--replace") { Description = "Replace the query of a rule that was imported before" };
+        rules.Add(files, replace);
+        ConfigureQueryImport(rules, "rule", run => new ImportConfig
+        {
+            Files = { ReadFiles(run.Arguments.GetValue(files)!) },
+            Replace = run.Arguments.GetValue(replace),
+        });
 
         var file = new Argument<string>("FILE") { Description = "Dashboard in JSON format" };
         var ruleFiles = new Argument<string[]>("RULES")
@@ -137,9 +142,8 @@ internal static class ImportCommand
         }
 
         var isCheckImport = request.Format is "uptime-kuma" or "gatus";
-        var exitCode = request.Format != "prometheus-rules" && entries.Count > 0 && Count(ImportStatus.Unsupported) == entries.Count
-            ? ExitCodes.Failure
-            : ExitCodes.Success;
+        var isUnusable = request.Format != "prometheus-rules" && entries.Count > 0 && Count(ImportStatus.Unsupported) == entries.Count;
+        var exitCode = isUnusable || Count(ImportStatus.Conflict) > 0 ? ExitCodes.Failure : ExitCodes.Success;
         if (asJson)
         {
             JsonLinesOutput.Write(run, entries);
@@ -164,6 +168,7 @@ internal static class ImportCommand
                 : $"{Count(ImportStatus.Working) - differing} working, {differing} with differences, "
                     + $"{Count(ImportStatus.NoData)} lacking data, ")
                 + (Count(ImportStatus.Inlined) > 0 ? $"{Count(ImportStatus.Inlined)} inlined, " : "")
+                + (Count(ImportStatus.Conflict) > 0 ? $"{Count(ImportStatus.Conflict)} in conflict, " : "")
                 + $"{Count(ImportStatus.Unsupported)} unsupported. "
                 + $"{(request.DryRun ? "Would create" : "Created")} {CountChanges("created")}, "
                 + $"{(request.DryRun ? "update" : "updated")} {CountChanges("updated")}; {CountChanges("unchanged")} unchanged"

@@ -43,7 +43,7 @@ internal sealed class UsersView : EntryListView<UsersView.Row>
     {
         { new("USER", 10, 20, 40, 0), DrawName, row => row.Name },
         { new("ROLE", 8, 8, 8, 1), (cell, row, _) => cell.DrawText(row.Account.Role, cell.DefaultStyle) },
-        { new("SIGN-IN", 10, 10, 10, 3), (cell, row, _) => cell.DrawText(row.Account.SignIn, cell.MutedStyle) },
+        { new("SIGN-IN", 11, 11, 11, 1), (cell, row, _) => cell.DrawText(FormatSignIn(row.Account), cell.MutedStyle) },
         { new("2FA", 3, 3, 3, 3), (cell, row, _) => cell.DrawText(AccountEntry.FormatTwoFactor(row.Account), cell.MutedStyle) },
         { new("EXPIRES", 12, 16, 16, 4), (cell, row, state) => cell.DrawText(FormatExpiration(row, state), cell.MutedStyle) },
         { new("SCOPE", 10, 40, 400, 2), (cell, row, _) => cell.DrawText(AccountEntry.FormatScope(row.Account.Scope), cell.MutedStyle) },
@@ -71,6 +71,8 @@ internal sealed class UsersView : EntryListView<UsersView.Row>
             }
         }),
     ];
+
+    private static string? FormatSignIn(AccountDto user) => user.Problem is null ? user.SignIn : "unconfirmed";
 
     private static string FormatExpiration(Row row, AppState state) => row.Account.Expires is { } expires
         ? TimeZoneInfo.ConvertTime(expires, state.Clock.Zone).ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture)

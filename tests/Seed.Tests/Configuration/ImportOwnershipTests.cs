@@ -10,6 +10,12 @@ public sealed class ImportOwnershipTests : CheckImportTestBase
     public void Rule_is_updated_only_by_the_file_that_created_it()
     {
         Assert.Equal("created", ImportRule("a.yml", "up == 0").Change);
+        var conflict = ImportRule("other/a.yml", "up < 1");
+        Assert.Equal((ImportStatus.Conflict, ""), (conflict.Status, conflict.Change));
+        Assert.Contains("--replace", conflict.Reason, StringComparison.Ordinal);
+        AssertStored("rules", "Down", "query = \"up == 0\"");
+
+        Replaces = true;
         var updated = ImportRule("rules/a.yml", "up < 1");
         Assert.Equal("updated", updated.Change);
         Assert.Contains("replaces the query up == 0", updated.Notes);
@@ -47,7 +53,9 @@ public sealed class ImportOwnershipTests : CheckImportTestBase
         Put("boards", "mine", "title = Mine, panels = [{ type = heading, title = Notes }]");
         ImportBoard("a", "Shop");
 
-        Assert.Equal(["", "", ""], [ImportGatus("a").Entries[0].Change, ImportBoard("b", "Mine").Change, ImportBoard("c", "Shop").Change]);
+        Assert.All(
+            [ImportGatus("a").Entries[0], ImportBoard("b", "Mine"), ImportBoard("c", "Shop")],
+            entry => Assert.Equal((ImportStatus.Conflict, ""), (entry.Status, entry.Change)));
         AssertStored("receivers", "gatus-slack", "url = \"https://mine.example/\"");
     }
 
@@ -58,6 +66,7 @@ public sealed class ImportOwnershipTests : CheckImportTestBase
         ImportBoard("a", "Серверы");
         ImportGatus("Почта");
         DeleteOrigins();
+        Replaces = true;
 
         Assert.Equal("updated", ImportRule("a.yml", "up < 1").Change);
         Assert.Equal("created", ImportBoard("b", "Базы").Change);
@@ -213,7 +222,7 @@ public sealed class ImportOwnershipTests : CheckImportTestBase
 
     private ImportedEntry Apply(string format, ConvertedEntry entry)
     {
-        var plan = new ImportPlan(new ImportConfig { Format = format }, Service);
+        var plan = new ImportPlan(new ImportConfig { Format = format, Replace = Replaces }, Service);
         plan.AddConverted(entry);
         return Assert.Single(plan.Apply(Admin).Entries);
     }

@@ -99,20 +99,19 @@ public sealed class AccountTests : WebTestKit
     }
 
     [Fact]
-    public async Task An_invitation_warns_when_it_changes_the_access_of_an_existing_user()
+    public async Task An_invitation_never_changes_an_existing_user()
     {
-        SignIn(Role.Admin);
-        Users.AddUser("bob", Role.Operator);
+        Users.AddSession(Users.AddUser("root", Role.Admin), "root");
+        var expiresAt = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeSeconds());
+        var bob = Users.AddUser("bob", Role.Operator) with { ExpiresAt = expiresAt };
+        Users.Update("test", _ => [bob.ToChange()]);
 
-        Assert.Empty(await GetWarningsAsync("eve", "viewer"));
-        Assert.Empty(await GetWarningsAsync("bob", "operator"));
-        Assert.Matches("^bob already exists.*operator.*viewer", Assert.Single(await GetWarningsAsync("bob", "viewer")));
+        Assert.Equal(Conflict, await PostAsync("root", "invitations", new { name = "bob", role = "viewer" }));
+        Assert.Equal(Conflict, await PostAsync("root", "invitations", new { name = "bob", role = "admin" }));
+        Assert.Equal(Conflict, await PostAsync("root", "invitations", new { name = "bob", role = "operator", nodes = new[] { "a" } }));
+        Assert.Equal(OK, await PostAsync("root", "invitations", new { name = "bob", role = "operator" }));
 
-        async Task<string[]> GetWarningsAsync(string name, string role)
-        {
-            using var response = await Http.PostAsJsonAsync(GetUrl("/api/v1/invitations"), new { name, role });
-            return (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("warnings").Deserialize<string[]>()!;
-        }
+        Assert.Equal(bob, Users.Current.Users.Find("bob"));
     }
 
     [Fact]

@@ -203,6 +203,18 @@ public sealed class SettingsTests : ViewTestBase
     }
 
     [Fact]
+    public void A_restored_user_is_marked_until_it_is_confirmed()
+    {
+        Open("users");
+        Assert.Matches("ann +operator +password", ScreenText);
+        var restored = new ConfigItem(SampleSettings.Find("users", "ann")) { Problem = "restored from a backup" };
+
+        _state.View.GetRequests(_state).First().OnResponse(new ConfigList { Items = { restored } });
+
+        Assert.Matches("ann +operator +unconfirmed", ScreenText);
+    }
+
+    [Fact]
     public void An_invitation_shows_its_link()
     {
         Open("users");

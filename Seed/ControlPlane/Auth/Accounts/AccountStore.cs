@@ -22,15 +22,11 @@ internal sealed record InvitationOptions(string UserName)
 }
 
 /// <param name="User">The user whose password the link can set, or null for a <see cref="GuestInvitation"/>.</param>
-/// <param name="ExistingUser">The user as it was before the invitation was created, or null if the user did not exist.</param>
+/// <param name="ExistingUser">The user of that name, or null if the user did not exist before the invitation.</param>
 internal sealed record CreatedInvitation(
     string Secret, DateTimeOffset ExpiresAt, string Name, AccessRights Rights, User? User, User? ExistingUser)
 {
-    /// <summary>Gets a warning if the invitation has changed the role or scope of an existing user, or else an empty list.</summary>
-    public IReadOnlyList<string> Warnings =>
-        User is not null && ExistingUser?.Rights.Describe() is { } previous && previous != Rights.Describe()
-            ? [$"{Name} already exists, and was changed from {previous} to {Rights.Describe()} with immediate effect"]
-            : [];
+    public ConfigChange ToUserInvitation() => new UserInvitation(Secrets.Hash(Secret), ExpiresAt, Name, User!.Id).ToChange();
 
     /// <summary>Describes the invitation and the access that it grants, for the audit log.</summary>
     public string Describe()
@@ -38,7 +34,6 @@ internal sealed record CreatedInvitation(
         var rights = Rights.Describe();
         var effect = User is null ? $"guest link, {rights}"
             : ExistingUser is null ? $"new user, {rights}"
-            : ExistingUser.Rights.Describe() is var previous && previous != rights ? $"changed from {previous} to {rights}"
             : $"password reset link, {rights}";
         return (User is null ? ExpiresAt : User.ExpiresAt) is { } until
             ? string.Create(CultureInfo.InvariantCulture, $"{effect}, until {until:u}")
@@ -96,10 +91,11 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
     public void Update(string author, Func<AccountSnapshot, IEnumerable<ConfigChange>> getChanges) =>
         store.Update(author, config => [.. getChanges(GetSnapshot(config))]);
 
-    /// <summary>Creates a sign-in link, and creates the user if necessary.</summary>
-    /// <param name="validate">A callback that validates the updated user and throws to reject the change.</param>
-    /// <exception cref="UserError">The role is incompatible with the scope, or the user signs in with an identity provider.</exception>
-    public CreatedInvitation Invite(InvitationOptions options, string author, Action<AccountSnapshot, User>? validate = null)
+    /// <summary>Creates a sign-in link, and creates the user if necessary. An existing user is never modified.</summary>
+    /// <exception cref="UserError">
+    /// The role is incompatible with the scope, or the user exists with other rights or signs in with an identity provider.
+    /// </exception>
+    public CreatedInvitation Invite(InvitationOptions options, string author)
     {
         var now = time.GetUtcNow();
         var expiresAt = now + (options.Lifetime ?? DefaultLifetime);
@@ -139,18 +135,25 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
                 return [new GuestInvitation(Secrets.Hash(secret), expiresAt, existing.Name, rights).ToChange()];
             }
 
-            var user = existing is null
-                ? User.Create(accounts.Users.Find(options.UserName)?.Name ?? options.UserName, rights) with
+            if (existing is null)
+            {
+                var user = User.Create(accounts.Users.Find(options.UserName)?.Name ?? options.UserName, rights) with
                 {
                     ExpiresAt = options.Lifetime is null ? null : expiresAt,
-                }
-                : existing with { Rights = rights, ExpiresAt = existing.ExpiresAt < expiresAt ? expiresAt : existing.ExpiresAt };
-            validate?.Invoke(accounts, user);
-            result = new CreatedInvitation(secret, expiresAt, user.Name, rights, user, existing);
-            var invitation = new UserInvitation(Secrets.Hash(secret), expiresAt, user.Name, user.Id);
-            return user == existing
-                ? [invitation.ToChange()]
-                : [user.ToChange(), invitation.ToChange(), .. accounts.GetBlockedSessionDeletions(existing)];
+                };
+                result = new CreatedInvitation(secret, expiresAt, user.Name, rights, user, ExistingUser: null);
+                return [user.ToChange(), result.ToUserInvitation()];
+            }
+
+            if (existing.Rights.Describe() is var current && current != rights.Describe())
+            {
+                throw new ConfigError(
+                    QueryRefusal.Conflict,
+                    $"{existing.Name} already exists as {current}; change that with `clustermonitor user edit`, or use a different name");
+            }
+
+            result = CreateResetLink(existing, secret, now);
+            return [result.ToUserInvitation()];
         });
         return result!;
     }
@@ -175,10 +178,15 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
                 throw new UserError($"{user.Name} signs in with {external.Issuer} and has no password");
             }
 
-            var expiresAt = user.ExpiresAt < now + DefaultLifetime ? user.ExpiresAt.Value : now + DefaultLifetime;
-            result = new CreatedInvitation(secret, expiresAt, user.Name, user.Rights, user, ExistingUser: user);
-            return [new UserInvitation(Secrets.Hash(secret), expiresAt, user.Name, user.Id).ToChange()];
+            result = CreateResetLink(user, secret, now);
+            return [result.ToUserInvitation()];
         });
         return result!;
+    }
+
+    private static CreatedInvitation CreateResetLink(User user, string secret, DateTimeOffset now)
+    {
+        var expiresAt = user.ExpiresAt < now + DefaultLifetime ? user.ExpiresAt.Value : now + DefaultLifetime;
+        return new CreatedInvitation(secret, expiresAt, user.Name, user.Rights, user, ExistingUser: user);
     }
 }

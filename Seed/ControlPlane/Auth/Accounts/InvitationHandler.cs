@@ -54,7 +54,6 @@ internal sealed class InvitationHandler(AccountStore accounts, TimeProvider time
             UserExpiresMs = invitation.User?.ExpiresAt?.ToUnixTimeMilliseconds() ?? 0,
             IsExistingUser = invitation.ExistingUser is not null,
             IsGuest = invitation.User is null,
-            Warnings = { invitation.Warnings },
         };
     }
 }

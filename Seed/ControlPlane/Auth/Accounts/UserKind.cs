@@ -14,7 +14,7 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
     /// </summary>
     /// <param name="updated">The new state of the user, or null if the user is deleted.</param>
     /// <exception cref="ConfigError">No admin would remain.</exception>
-    public static void EnsureAdminRemains(AccountSnapshot snapshot, Caller caller, User? existing, User? updated, DateTimeOffset now)
+    private static void EnsureAdminRemains(AccountSnapshot snapshot, Caller caller, User? existing, User? updated, DateTimeOffset now)
     {
         if (existing is { Rights.IsAdmin: true }
             && !existing.IsExpired(now)

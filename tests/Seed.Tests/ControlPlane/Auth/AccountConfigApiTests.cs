@@ -113,7 +113,7 @@ public sealed class AccountConfigApiTests : SeedApiTestBase
     {
         var accounts = TestAccounts.Open(Folder);
         var admin = accounts.CreateToken(Role.Admin);
-        foreach (var (name, role) in new[] { ("bob", Role.Operator), ("cat", Role.Operator), ("dan", Role.Operator), ("eve", Role.Viewer) })
+        foreach (var (name, role) in new[] { ("bob", Role.Operator), ("dan", Role.Operator), ("eve", Role.Viewer) })
         {
             accounts.AddSession(accounts.AddUser(name, role), name);
         }
@@ -124,10 +124,9 @@ public sealed class AccountConfigApiTests : SeedApiTestBase
         Assert.Equal(201, (await SendAsync(admin, "PUT", "config/settings/two-factor", """{"required-role":"operator"}""")).Status);
 
         Assert.Equal(200, (await SendAsync(admin, "PUT", "config/users/bob", """{"role":"viewer"}""")).Status);
-        TestAccounts.Open(Folder).Invite(new InvitationOptions("cat") { Role = Role.Viewer }, "test");
         Assert.Equal(200, (await SendAsync(admin, "DELETE", "config/settings/two-factor")).Status);
 
-        foreach (var secret in new[] { "bob", "cat", "dan", guest.Secret })
+        foreach (var secret in new[] { "bob", "dan", guest.Secret })
         {
             Assert.Equal(401, (await SendAsync(secret, "GET", "me")).Status);
         }

@@ -11,7 +11,7 @@ import { showToast } from './notices.js';
  * @property {string} kind
  * @property {string} name
  * @property {string} source
- * @property {'working' | 'no-data' | 'unsupported'} status
+ * @property {'working' | 'no-data' | 'conflict' | 'unsupported'} status
  * @property {'created' | 'updated' | 'unchanged' | 'skipped'} change
  * @property {string | null} reason
  * @property {string[]} missing_metrics
@@ -34,7 +34,12 @@ import { showToast } from './notices.js';
 /** The limit of the API. */
 const MAX_TOTAL_BYTES = 2 * 1024 * 1024;
 const TOO_LARGE = 'The upload exceeds the limit of 2 MiB.';
-const STATUSES = { 'working': ['ok', 'Ready'], 'no-data': ['warn', 'Some metrics have no data'], 'unsupported': ['crit', 'Not supported'] };
+const STATUSES = {
+  'working': ['ok', 'Ready'],
+  'no-data': ['warn', 'Some metrics have no data'],
+  'conflict': ['crit', 'The name is taken'],
+  'unsupported': ['crit', 'Not supported'],
+};
 const CHANGES = {
   created: 'will be created', updated: 'exists and will be replaced', unchanged: 'is unchanged', skipped: 'will be skipped',
 };
@@ -72,7 +77,7 @@ function renderMixedEntries(entries, notices) {
   const differing = named.filter(entry => entry.notes.length > 0);
   const equivalent = named.filter(entry => !entry.reason && entry.notes.length === 0);
   return [
-    h('b', {}, `${equivalent.length} equivalent, ${differing.length} with differences, ${skipped.length} not supported`),
+    h('b', {}, `${equivalent.length} equivalent, ${differing.length} with differences, ${skipped.length} skipped`),
     ...skipped.map(entry => renderEntry(entry, true)),
     ...notices,
     ...differing.map(entry => renderEntry(entry, true)),

@@ -56,7 +56,7 @@ function inviteUser() {
   }, async form => {
     const values = readFields(form);
 
-    // Inviting an existing user would change that user's role.
+    // Inviting an existing user would create a link that resets that user's password.
     if (await findUser(values.name)) {
       throw new FieldError('name', `"${values.name}" already exists. Edit that user or create a reset link instead.`);
     }
