@@ -116,6 +116,12 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
                 isTrue = null;
             }
 
+            if (isTrue is false && !hasValue && state.IsFiring && IsProgramUnmeasured(entry.Instance, node))
+            {
+                transitions.Record(node, entry.Instance, state, state.Remove(now.MonotonicMs));
+                continue;
+            }
+
             var step = isTrue is null ? state.MarkUnknown(now.MonotonicMs) : state.Observe(isTrue, now.MonotonicMs);
             transitions.Record(node, entry.Instance, state, step);
         }
@@ -167,6 +173,11 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
         return !node.IsReporting
             || gaps.Any(gap => gap.LastValueMs >= sinceMs && QuerySubject.MayContribute(gap.Labels, entry.Instance.Target.Attributes));
     }
+
+    /// <summary>Returns whether a result is missing because the agent no longer follows its program, which is not a recovery.</summary>
+    private static bool IsProgramUnmeasured(RuleInstance instance, NodeEvaluationState node) =>
+        instance.QueriedProgram is { } program && node.LatestSample is { } latest
+        && latest.Schema.IndexOf(ProgramMetrics.DescribeMemory(program)) < 0;
 
     private void TrackFailure(Rule rule, QueryRuleResult result, ClockReading now)
     {

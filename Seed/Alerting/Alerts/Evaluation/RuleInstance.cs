@@ -1,3 +1,6 @@
+using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
+using ClusterMonitor.Seed.PromQL;
+
 namespace ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
 
 /// <summary>The condition state, trend and moving average of one rule for one instance on a node.</summary>
@@ -26,4 +29,12 @@ internal sealed class RuleInstance(RuleTarget target, ConditionState state)
         .Where(a => a.Key is "container" or "unit" || ProgramMetrics.IsProgramMetric(State.Rule.Metric))
         .Select(a => $"{a.Key} {a.Value}")
         .FirstOrDefault();
+
+    /// <summary>The program that the result of a query rule describes, or null for other results and rules.</summary>
+    public string? QueriedProgram => State.Rule.Condition is QueryCondition query && query.Selectors.Any(IsProgramSelector)
+        ? Target.Attributes.FirstOrDefault(a => a.Key == ProgramMetrics.Attribute).Value
+        : null;
+
+    private static bool IsProgramSelector(SeriesSelector selector) =>
+        ProgramMetrics.IsProgramMetric(selector.MetricName?.Replace('_', '.') ?? "");
 }

@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Tests.Alerting.Alerts.Queries;
+
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
 
 /// <summary>Covers series that stay in the schema without a value.</summary>
@@ -52,6 +54,35 @@ public sealed class MissingValueTests
         scenario.SetFailingCollectors(error.Length > 0 ? [failure] : []).SetMetrics("a", (metric, MetricValue.Missing), (upMetric, up));
 
         Assert.Equal(expected, scenario.Advance(65).GetAlert("a1").State);
+    }
+
+    [Fact]
+    public void The_alert_of_a_program_that_is_no_longer_followed_does_not_claim_a_recovery()
+    {
+        var (scenario, _) = Fire(ProgramMetrics.Memory, ProgramMetrics.Attribute, "");
+
+        scenario.SetOnlyMetric("a", ProgramMetrics.DescribeMemory("other"), 0).Advance(65).Sweep();
+        var alert = scenario.Advance(65).GetAlert("a1");
+
+        Assert.Equal("a: program hog is no longer measured, so its state is unknown", alert.Text);
+        Assert.Contains(alert.Text, scenario.Notifications[^1].Title, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("other", "program hog is no longer measured, so its state is unknown")]
+    [InlineData("hog", "cleared")]
+    public void A_query_alert_recovers_only_if_its_program_is_still_followed(string followed, string reason)
+    {
+        var scenario = new QueryRuleScenario("rules.x { query = \"program_memory_usage > 1e6\" }").AddNodes("web", "a");
+        scenario["a"].Schema = new([ProgramMetrics.DescribeMemory("hog")]);
+        scenario["a"].GetValues = () => [50];
+        var alert = Assert.Single(scenario.Run(120).Alerts);
+
+        scenario["a"].Schema = new([ProgramMetrics.DescribeMemory(followed)]);
+        scenario["a"].GetValues = () => [1];
+
+        Assert.Empty(scenario.Run(180).Alerts);
+        Assert.Equal(reason, scenario.Engine.State.Find(alert.Id)!.Ended);
     }
 
     private static (AlertScenario Scenario, MetricDescriptor Metric) Fire(string name, string attribute, string options)
