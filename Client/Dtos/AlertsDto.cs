@@ -61,6 +61,10 @@ internal readonly struct AlertDto(AlertInfo alert)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public double? DurationSeconds => AlertFormatter.GetDurationMs(alert) / 1000.0;
 
+    /// <summary>Gets the text of the event at which the alert resolved.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Resolution => alert.State == AlertState.Resolved ? AlertFormatter.GetEventText(alert, isResolved: true) : null;
+
     public string Ended => alert.Ended;
     public OperatorNoteDto? Acknowledged => alert.Acknowledged is { } note ? new OperatorNoteDto(note) : null;
     public DateTimeOffset? SilencedUntil => Json.ToTimestamp(alert.MutedUntilMs);

@@ -224,18 +224,16 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
                 _causesByAlertId.Remove(alert.Id);
             }
 
-            AddLine(alert, alert.FiredMs, AlertFormatter.GetFiredText(alert), isResolved: false);
+            AddLine(alert, alert.FiredMs, isResolved: false);
             if (alert.State == AlertState.Resolved)
             {
-                // A reason such as "node removed" does not identify the alert.
-                var isReasonOnly = alert.Text.EndsWith($": {alert.Ended}", StringComparison.Ordinal);
-                AddLine(alert, alert.ResolvedMs, isReasonOnly ? $"{alert.Text} ({alert.Rule})" : alert.Text, isResolved: true);
+                AddLine(alert, alert.ResolvedMs, isResolved: true);
             }
         }
 
         return Add(newLines);
 
-        void AddLine(AlertInfo alert, long timeMs, string text, bool isResolved)
+        void AddLine(AlertInfo alert, long timeMs, bool isResolved)
         {
             if (timeMs < query.FromMs || timeMs >= query.ToMs || !_alertKeys.Add((alert.Id, alert.FiredMs, isResolved)))
             {
@@ -243,13 +241,7 @@ internal sealed class EventLog(int capacity = 2000, bool deduplicate = false)
             }
 
             _latestAlertMs = Math.Max(_latestAlertMs, timeMs);
-            var summary = text.StartsWith($"{alert.Node}: ", StringComparison.Ordinal) ? text[(alert.Node.Length + 2)..] : text;
-            if (isResolved && alert.ClearDelayMs > 0 && AlertFormatter.GetDurationMs(alert) is { } durationMs)
-            {
-                // The time between the two lines of an alert includes the wait for the recovery, so it is not the duration.
-                summary = $"lasted {Durations.Format(durationMs)}, ended {Durations.Format(alert.ClearDelayMs)} earlier: {summary}";
-            }
-
+            var summary = AlertFormatter.GetEventText(alert, isResolved);
             var isCheck = alert.NodeId.StartsWith("service:", StringComparison.Ordinal);
             newLines.Add(new EventLine(timeMs, alert.NodeId, alert.Node, 0, 0, summary, IsRejected: false, isCheck)
             {

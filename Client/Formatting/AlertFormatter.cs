@@ -84,6 +84,28 @@ internal static class AlertFormatter
     public static long? GetDurationMs(AlertInfo alert) =>
         alert.ResolvedMs > 0 && !IsNotice(alert) ? Math.Max(0, alert.ResolvedMs - alert.ClearDelayMs - alert.SinceMs) : null;
 
+    /// <summary>Returns the text of the event at which an alert fired or resolved, without the name of the node.</summary>
+    public static string GetEventText(AlertInfo alert, bool isResolved)
+    {
+        var text = isResolved ? alert.Text : GetFiredText(alert);
+
+        // A reason such as "node removed" does not identify the alert.
+        if (isResolved && text.EndsWith($": {alert.Ended}", StringComparison.Ordinal))
+        {
+            text = $"{text} ({alert.Rule})";
+        }
+
+        if (text.StartsWith($"{alert.Node}: ", StringComparison.Ordinal))
+        {
+            text = text[(alert.Node.Length + 2)..];
+        }
+
+        // The time between the two events of an alert includes the wait for the recovery, so it is not the duration.
+        return isResolved && alert.ClearDelayMs > 0 && GetDurationMs(alert) is { } durationMs
+            ? $"lasted {Durations.Format(durationMs)}, ended {Durations.Format(alert.ClearDelayMs)} earlier: {text}"
+            : text;
+    }
+
     /// <summary>Returns the duration that lists show for a resolved alert. For a notice, this is how long it was open.</summary>
     public static long GetListedDurationMs(AlertInfo alert) => GetDurationMs(alert) ?? alert.ResolvedMs - alert.SinceMs;
 

@@ -37,11 +37,11 @@ async function loadPage(path, signal) {
  * @param {any} alert
  * @returns {LogEvent[]}
  */
-function getAlertEvents(alert) {
+export function getAlertEvents(alert) {
   const subject = { alert: alert.id, node: alert.node, service: alert.node_id.startsWith('service:'), isFleet: alert.node_id === 'seed' };
   const firedText = alert.fired_text ?? (alert.resolved ? alert.rule : alert.text);
   const fired = { ...subject, time: alert.fired, to: alert.severity, reason: getSummary({ ...alert, text: firedText }) };
-  return alert.resolved ? [fired, { ...subject, time: alert.resolved, to: 'resolved', reason: getSummary(alert) }] : [fired];
+  return alert.resolved ? [fired, { ...subject, time: alert.resolved, to: 'resolved', reason: alert.resolution }] : [fired];
 }
 
 /**
