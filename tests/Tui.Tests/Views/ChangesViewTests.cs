@@ -57,6 +57,22 @@ public sealed class ChangesViewTests : ViewTestBase
         Assert.Matches(@"~x+ 2\.8\.1 \^", ScreenText);
     }
 
+    [Theory]
+    [InlineData("v", @" 3 marks: v1, v2, v3 \^")]
+    [InlineData("deploy the shop to all web nodes, version ", @" 3 marks \(see :events\)[^^]*\^")]
+    public void Marks_that_are_close_together_share_a_label(string prefix, string expected)
+    {
+        Type("\n");
+        var request = _state.GetRequests().Single(candidate => candidate.Request is NodeEventsQuery);
+        var marks = Enumerable.Range(1, 3).Select(age => new NodeEvent
+        {
+            Event = new() { TimeMs = _state.Clock.ViewTimeMs - (age * 2_000), Kind = ChangeEventKind.Mark, Subject = $"{prefix}{4 - age}" },
+        });
+        _state.Apply(request, new NodeEventList { Events = { marks } });
+
+        Assert.Matches(expected, ScreenText);
+    }
+
     [Fact]
     public void An_event_of_a_check_opens_the_check_at_its_time()
     {

@@ -7,6 +7,7 @@ import { getPinnedTime, onUrlChange } from '../lib/url.js';
 import { getTimeTicks, getValueTicks } from './axes.js';
 import { bindCursor } from './cursor.js';
 import { clamp, getAreaPath, getExtent, getLinePath, stack } from './geometry.js';
+import { findMarksAt, groupMarks } from './mark-groups.js';
 import { loadMarks } from './marks.js';
 
 const TOP_PX = 10;
@@ -19,7 +20,6 @@ const CHARACTER_WIDTH_PX = 6;
 const COLOR_COUNT = 8;
 const MAX_FILLED_SERIES = 3;
 const MIN_LINED_LAYER_RATIO = 0.02;
-const MIN_MARK_LABEL_LENGTH = 4;
 const MIN_STALE_AGE_MS = 15 * SECOND;
 
 /** @typedef {import('./geometry.js').Values} Values */
@@ -202,22 +202,29 @@ function renderAnnotations(layout) {
 }
 
 /**
- * Draws a line for each mark. A label ends at its line, and loses its start to fit after the previous mark, so a version stays visible.
  * @param {Layout} layout
  * @param {import('./marks.js').Mark[]} marks Newest first.
  */
-function renderMarks({ data, left, bottom, x }, marks) {
+function placeMarks({ data, x }, marks) {
   const visible = marks.filter(mark => mark.time >= data.from && mark.time <= data.to);
-  return visible.flatMap(({ time, text }, index) => {
-    const previousX = index + 1 < visible.length ? x(visible[index + 1].time) : left;
-    const length = Math.floor((x(time) - previousX - 8) / CHARACTER_WIDTH_PX);
-    const characters = [...text];
-    const label = characters.length <= length ? text : `…${characters.slice(1 - length).join('')}`;
-    return [
-      svg('path', { class: 'mark', d: `M${x(time)} 0V${bottom}` }),
-      ...length >= Math.min(MIN_MARK_LABEL_LENGTH, characters.length) ? [renderLabel(x(time) - 4, TOP_PX - 2, 'end', label, 'mark')] : [],
-    ];
-  });
+  return groupMarks(visible.map(mark => ({ ...mark, x: x(mark.time) })), CHARACTER_WIDTH_PX);
+}
+
+/**
+ * @param {Layout} layout
+ * @param {import('./mark-groups.js').MarkGroup[]} groups
+ */
+function renderMarks({ bottom }, groups) {
+  return groups.flatMap(({ marks, label }) => [
+    ...marks.map(mark => svg('path', { class: 'mark', d: `M${mark.x} 0V${bottom}` })),
+    renderLabel(marks[0].x - 4, TOP_PX - 2, 'end', label, 'mark'),
+  ]);
+}
+
+/** @param {ReturnType<typeof findMarksAt>} found */
+function describeMarks({ marks, omitted }) {
+  const lines = marks.map(mark => `${formatDateTime(mark.time, true)}  ${mark.text}`);
+  return [...lines, ...omitted > 0 ? [`and ${omitted} more; zoom in to see them`] : []].join('\n');
 }
 
 /**
@@ -278,9 +285,10 @@ export function createChart(options) {
   const cursor = sharedCursor ? pageCursor : { time: null, anchor: null };
   const dataLayer = svg('svg', { 'aria-hidden': 'true' });
   const cursorLayer = svg('svg', { 'aria-hidden': 'true' });
+  const markTooltip = h('div', { class: 'mark-tooltip' });
   const keys = ['Arrow keys move the cursor', pinnable && 'Enter selects the time', zoomable && 'plus and minus zoom'].filter(Boolean);
   const plot = h('div', { class: 'plot', tabindex: 0, role: 'slider', 'aria-label': `${title} chart. ${keys.join(', ')}.`,
-    'aria-valuenow': 100 }, dataLayer, cursorLayer);
+    'aria-valuenow': 100 }, dataLayer, cursorLayer, markTooltip);
   const subtitle = h('span', { class: 'quiet small' }, options.subtitle);
   const message = h('p', { class: 'hint', hidden: true });
   const legend = h('div', { class: 'legend', hidden: options.legend === false });
@@ -299,6 +307,8 @@ export function createChart(options) {
   let layout;
   /** @type {import('./marks.js').Mark[]} */
   let marks = [];
+  /** @type {import('./mark-groups.js').MarkGroup[]} */
+  let markGroups = [];
   let size = { width: 0, height: 0 };
 
   /** @param {Series[]} series */
@@ -335,8 +345,9 @@ export function createChart(options) {
   function render() {
     if (data && size.width > 2 * MIN_VALUE_AXIS_PX) {
       layout = createLayout(data, options, hidden, size);
+      markGroups = placeMarks(layout, marks);
       dataLayer.replaceChildren(...renderAxes(layout), ...renderSeries(layout, stacked), ...renderAnnotations(layout),
-        ...renderMarks(layout, marks));
+        ...renderMarks(layout, markGroups));
     } else {
       layout = undefined;
     }
@@ -375,6 +386,7 @@ export function createChart(options) {
       entries[index].button.title = spread;
     }
     cursorLayer.replaceChildren();
+    setText(markTooltip, layout && time !== null ? describeMarks(findMarksAt(markGroups, layout.x(time), CHARACTER_WIDTH_PX)) : '');
     const tickLabels = findAll('.tick', dataLayer);
     tickLabels.forEach(label => label.removeAttribute('visibility'));
     if (!layout || time === null) {
@@ -400,7 +412,8 @@ export function createChart(options) {
   /** Called only after user input, because a screen reader would otherwise announce every live update. */
   function announce() {
     const time = getCursorTime();
-    const values = entries.map(({ name, output }) => `${name} ${output.textContent}`).join(', ');
+    const values = entries.map(({ name, output }) => `${name} ${output.textContent}`)
+      .concat(markTooltip.textContent || []).join(', ');
     plot.setAttribute('aria-valuenow', String(data && time !== null ? Math.round(100 * (time - data.from) / (data.to - data.from)) : 100));
     plot.setAttribute('aria-valuetext', `${time === null ? 'Latest' : formatDateTime(time, true)}: ${values || 'no data'}`);
   }
