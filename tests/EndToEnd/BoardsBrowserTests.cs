@@ -82,9 +82,19 @@ public sealed class BoardsBrowserTests : WebUiTestBase
         await WaitForTextAsync("#panels > :last-child", "42");
 
         await ClickButtonAsync("Edit panels");
-        await ClickAsync("#panels > :last-child .edit:nth-child(2)");
+        await WaitForExpressionAsync("""
+            new Set([...document.querySelectorAll('#actions .btn')].map(button => getComputedStyle(button).color)).size === 2
+            """);
+
+        // The second click of a double click must not send a request, which would be rejected.
+        await Page.EvaluateExpressionAsync("""
+            for (const detail of [1, 2]) {
+              document.querySelector('#panels > :last-child .edit:nth-child(2)').dispatchEvent(new MouseEvent('click', { detail }));
+            }
+            """);
         await WaitForTextAsync("#panels > :nth-last-child(2)", "<i>Answer</i>");
         await WaitForExpressionAsync("document.activeElement.matches('#panels > :nth-last-child(2) .edit:nth-child(2)')");
+        AssertNoBrowserErrors();
 
         await Page.EvaluateExpressionAsync("scrollTo(0, 0)");
         await WaitForExpressionAsync("document.querySelector('#panels .plot').parentElement.querySelector('.legend output')");

@@ -11,10 +11,16 @@ internal sealed class EmbeddedModuleLoader : ModuleLoader
 
     /// <summary>Runs a module and returns its <c>result</c> export, which can be a promise.</summary>
     /// <param name="browserStubs">A script that defines the browser APIs that the module uses.</param>
-    public static string Evaluate(string module, string browserStubs = "")
+    /// <param name="moduleStubs">The sources that replace modules, by their path.</param>
+    public static string Evaluate(string module, string browserStubs = "", IReadOnlyDictionary<string, string>? moduleStubs = null)
     {
         using var engine = new Engine(options => options.EnableModules(new EmbeddedModuleLoader()));
         engine.Execute("var sessionStorage = { getItem() {} };" + browserStubs);
+        foreach (var (path, source) in moduleStubs ?? ImmutableDictionary<string, string>.Empty)
+        {
+            engine.Modules.Add(path, source);
+        }
+
         engine.Modules.Add(TestModuleName, module);
         return engine.Modules.Import(TestModuleName).Get("result").UnwrapIfPromise().ToString();
     }
