@@ -43,6 +43,14 @@ internal readonly struct NodeDto(FleetRow row)
     public int? Cores => row.Identity.Cores > 0 ? row.Identity.Cores : null;
     public long? MemoryBytes => row.Identity.MemoryBytes > 0 ? row.Identity.MemoryBytes : null;
     public bool? RebootRequired => row.IsRebootRequired;
+
+    /// <summary>Gets the time until the first file system is forecast to be full, if that is within 30 days.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? DiskFullInSeconds => Json.FiniteOrNull(Math.Round(row.SecondsToDiskFull));
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? FillingMountpoint => DiskFullInSeconds is null ? null : row.Metrics.FillingMountpoint;
+
     public bool Ephemeral => row.Status.Ephemeral;
 
     public string Pool => row.Status.Pool;

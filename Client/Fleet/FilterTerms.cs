@@ -104,11 +104,12 @@ internal sealed partial class FilterTerms<T>
 
         if (separator != ":" && _fields.IsComparable(field) && NumberRegex().IsMatch(value))
         {
-            return $"missing unit in \"{term.Text}\"; write it like {term.Text}GiB";
+            var unit = field.Equals(NodeProperty.Full.Key, StringComparison.OrdinalIgnoreCase) ? "h" : "GiB";
+            return $"missing unit in \"{term.Text}\"; write it like {term.Text}{unit}";
         }
 
         return separator != ":" && _fields.IsComparable(field)
-            ? $"invalid comparison \"{term.Text}\"; write it like cpu>80, rx<10MB or ram>8GiB"
+            ? $"invalid comparison \"{term.Text}\"; write it like cpu>80, rx<10MB, ram>8GiB or full<2d"
             : $"unknown field \"{field}\"; {_fields.Usage}";
     }
 

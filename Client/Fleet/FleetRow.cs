@@ -71,6 +71,12 @@ internal sealed class FleetRow(string id)
     /// <summary>Gets whether the node requires a reboot, or null if that is unknown.</summary>
     public bool? IsRebootRequired => HasCurrentMetrics && Metrics.HasRebootRequired ? Metrics.RebootRequired : null;
 
+    /// <summary>Gets the time until the first file system is forecast to be full, or NaN if there is no forecast.</summary>
+    public double SecondsToDiskFull => HasCurrentMetrics && Metrics.HasDiskFullInS ? Metrics.DiskFullInS : double.NaN;
+
+    /// <summary>Gets whether a file system is forecast to be full within a day, which lists show without being asked.</summary>
+    public bool IsDiskFullSoon => SecondsToDiskFull < TimeSpan.SecondsPerDay;
+
     /// <summary>Returns the value that lists show for a column. The disk column shows the fullest resource.</summary>
     public static double GetValue(SummaryColumn column, NodeSummary summary) =>
         ReferenceEquals(column, SummaryColumn.Disk) && DiskResource.FindFullest(summary) is { } resource
@@ -140,6 +146,13 @@ internal sealed class FleetRow(string id)
         if (summary.HasUpdates)
         {
             Metrics.Updates = summary.Updates;
+        }
+
+        Metrics.FillingMountpoint = summary.FillingMountpoint;
+        Metrics.ClearDiskFullInS();
+        if (summary.HasDiskFullInS)
+        {
+            Metrics.DiskFullInS = summary.DiskFullInS;
         }
 
         Metrics.ClearRebootRequired();

@@ -14,7 +14,7 @@ internal sealed class NodeFilter
         "node",
         ["up", "suspect", "unreachable", "down", "joining", "left", "maintenance", "unknown", FleetRow.RetiringState],
         "use state:, version:, os:, kernel:, reboot:yes, reboot:no, LABEL=VALUE, or < and > with "
-            + $"{string.Join(", ", SummaryColumn.All.Select(column => column.FilterWord))}, cores, ram",
+            + $"{string.Join(", ", SummaryColumn.All.Select(column => column.FilterWord))}, cores, ram, full",
         static row => row.Identity.Labels.Keys)
     {
         IsComparable = static field => FindNumber(field) is not null,
@@ -86,6 +86,7 @@ internal sealed class NodeFilter
     {
         "cores" => (NodeProperty.Cores.GetNumber!, ""),
         "ram" => (NodeProperty.Ram.GetNumber!, "By"),
+        "full" => (NodeProperty.Full.GetNumber!, "s"),
         _ => SummaryColumn.Find(field) is { } column ? (row => row.GetValue(column), column.Unit) : null,
     };
 
@@ -99,6 +100,20 @@ internal sealed class NodeFilter
 
             // In "ram>16", the number is not meant as bytes.
             return isSize && (unit == "By/s" || bytes == 0 || char.IsAsciiLetter(text[^1]));
+        }
+
+        if (unit == "s")
+        {
+            // The web UI accepts the same units.
+            threshold = 0;
+            if (text is not [.., >= '0' and <= '9', 's' or 'm' or 'h' or 'd'] || !char.IsAsciiDigit(text[0])
+                || !HoconUnits.TryDuration(text, out var duration))
+            {
+                return false;
+            }
+
+            threshold = duration.TotalSeconds;
+            return true;
         }
 
         var isNumber = double.TryParse(text.TrimEnd('%'), NumberStyles.Float, CultureInfo.InvariantCulture, out threshold);

@@ -22,9 +22,13 @@ internal sealed record NodeProperty(string Key, Func<FleetRow, string> GetText, 
         static row => row.IsRebootRequired switch { true => "yes", false => "no", null => "" },
         static row => row.IsRebootRequired switch { true => 1, false => 0, null => double.NaN });
 
-    public static IReadOnlyList<NodeProperty> All { get; } = [Os, Kernel, Cores, Ram, Updates, Reboot];
+    /// <summary>Gets the time in seconds until the first file system is forecast to be full.</summary>
+    public static NodeProperty Full { get; } =
+        new("full", static row => FormatTimeToFull(row.SecondsToDiskFull), static row => row.SecondsToDiskFull) { Heading = "FULL IN" };
 
-    public string Heading { get; } = Key.ToUpperInvariant();
+    public static IReadOnlyList<NodeProperty> All { get; } = [Os, Kernel, Cores, Ram, Updates, Reboot, Full];
+
+    public string Heading { get; private init; } = Key.ToUpperInvariant();
 
     private static SummaryColumn UpdatesColumn => field ??= SummaryColumn.Find("updates")!;
 
@@ -35,6 +39,13 @@ internal sealed record NodeProperty(string Key, Func<FleetRow, string> GetText, 
 
     private static NodeProperty CreateNumber(string key, string unit, Func<FleetRow, double> getNumber) =>
         new(key, row => getNumber(row) is var value and not double.NaN ? Quantity.Format(value, unit) : "", getNumber);
+
+    private static string FormatTimeToFull(double seconds) => seconds switch
+    {
+        double.NaN => "",
+        0 => "now",
+        _ => Durations.Format((long)(seconds * 1000)),
+    };
 
     /// <summary>A node without host metrics reports a size of 0.</summary>
     private static double ToKnown(long size) => size > 0 ? size : double.NaN;

@@ -15,6 +15,9 @@ internal sealed record ChangesLine(string Prefix, string Text, ChangesLineStyle 
 /// <summary>Lays out <see cref="NodeChanges"/> for the dashboard and the command line.</summary>
 internal static class ChangesFormatter
 {
+    /// <summary>The <see cref="BusyWorkload.Kind"/> of a file system that is filling up.</summary>
+    public const string FilesystemKind = "filesystem";
+
     public static string FormatPeriod(NodeChanges changes, Clock clock) =>
         $"{FormatTime(changes.FromMs, clock)} to {FormatTime(changes.ToMs, clock)}";
 
@@ -44,7 +47,9 @@ internal static class ChangesFormatter
         ];
         var events = collapsePackages ? CollapsePackages(changes.Events) : changes.Events;
         var slowdowns = changes.Metrics.Where(metric => metric.SinceMs > 0);
-        AddSection("Growing memory", [.. changes.Workloads.Where(workload => workload.SinceMs > 0).Select(FormatWorkload)]);
+        var growing = changes.Workloads.Where(workload => workload.SinceMs > 0).ToLookup(workload => workload.Kind == FilesystemKind);
+        AddSection("Growing memory", [.. growing[false].Select(FormatWorkload)]);
+        AddSection("Filling disks", [.. growing[true].Select(FormatWorkload)]);
         AddSection("Other slowdowns", [.. slowdowns.Skip(1).SelectMany(FormatSlowdown)]);
         AddSection("Events", [.. events.Select(e => new ChangesLine($"{FormatTime(e.TimeMs, clock)}  ", e.Text))]);
         AddSection("Processes and containers", [.. changes.Workloads.Where(workload => workload.SinceMs == 0).Select(FormatWorkload)]);

@@ -10,8 +10,7 @@ internal static class ForecastFormatter
             return "";
         }
 
-        var remainingMs = forecast.FullMs - clock.SeedNowMs;
-        var full = remainingMs > 0 ? $"full in {Durations.Format(remainingMs)}" : "full";
+        var full = FormatRemaining(forecast.FullMs - clock.SeedNowMs);
         if (forecast.GrowingSinceMs == 0)
         {
             return full;
@@ -20,4 +19,6 @@ internal static class ForecastFormatter
         var start = clock.FormatShortTime(forecast.GrowingSinceMs, stackalloc char[Quantity.BufferSize]);
         return $"{full}, growing since {start}{(forecast.MayHaveStartedEarlier ? " or earlier" : "")}";
     }
+
+    public static string FormatRemaining(long remainingMs) => remainingMs > 0 ? $"full in {Durations.Format(remainingMs)}" : "full";
 }

@@ -12,6 +12,8 @@ internal static class NodeTableWriter
 
     private const int OtherValuePriority = 4;
 
+    private const int MaxFillingDisks = 3;
+
     public static void WriteStatus(CommandOutput output, FleetState fleet, Clock clock, NodeFilter? filter = null)
     {
         var listed = fleet.GetRowsByUrgency().Where((filter ?? NodeFilter.None).Matches).ToList();
@@ -34,7 +36,7 @@ internal static class NodeTableWriter
         output.WriteTable(columns[shown], listed.Select(row => FormatRow(row)[shown]), emptyText);
 
         var notes = isCompact ? FormatOverview(fleet, clock, timeSuffix) : FormatDetails(fleet, clock, timeSuffix);
-        foreach (var note in notes)
+        foreach (var note in notes.Concat(FormatFillingDisks(listed)))
         {
             output.WriteNote(note);
         }
@@ -151,6 +153,21 @@ internal static class NodeTableWriter
                 ? $" ({Quantity.Size(fleet.Seed.HistoryExpectedBytes, buffer)} expected at full retention)"
                 : "";
             yield return size + expected;
+        }
+    }
+
+    private static IEnumerable<string> FormatFillingDisks(IEnumerable<FleetRow> rows)
+    {
+        var filling = rows.Where(row => row.IsDiskFullSoon).OrderBy(row => row.SecondsToDiskFull).ToList();
+        foreach (var row in filling.Take(MaxFillingDisks))
+        {
+            var forecast = ForecastFormatter.FormatRemaining((long)(row.SecondsToDiskFull * 1000));
+            yield return $"filling up: {row.Name}: {row.Metrics.FillingMountpoint} {forecast}";
+        }
+
+        if (filling.Count > MaxFillingDisks)
+        {
+            yield return $"and {filling.Count - MaxFillingDisks} more; to list them, add --columns full --filter 'full<1d'";
         }
     }
 

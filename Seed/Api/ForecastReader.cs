@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ClusterMonitor.Seed.Fleet.Forecasts;
 using ClusterMonitor.Seed.History.Query;
 
 namespace ClusterMonitor.Seed.Api;
@@ -52,12 +53,7 @@ internal sealed class ForecastReader(INodeHistory history)
             return [];
         }
 
-        var lastSampleMs = row.Metrics.TimeMs;
-        var results = await history.ReadManyAsync(
-            [row.Id],
-            lastSampleMs - FilesystemForecaster.WindowMs,
-            long.MaxValue,
-            node => FilesystemForecaster.Read(node, mountpoints, lastSampleMs)).ConfigureAwait(false);
-        return results.GetValueOrDefault(row.Id) ?? [];
+        var trends = await FilesystemForecaster.ReadAsync(history, row.Id, mountpoints, row.Metrics.TimeMs).ConfigureAwait(false);
+        return trends.ConvertAll(trend => trend.ToMessage());
     }
 }

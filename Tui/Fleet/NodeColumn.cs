@@ -4,6 +4,9 @@ namespace ClusterMonitor.Tui.Fleet;
 /// <param name="unit">The metric unit of the values, or an empty string if there is none or it is not known yet.</param>
 internal abstract class NodeColumn(string key, string heading, string unit = "")
 {
+    /// <summary>Follows the disk usage of a node on which a file system is forecast to be full soon.</summary>
+    public const char FillingSuffix = '!';
+
     public static readonly NodeColumn State = new StateColumn();
     public static readonly NodeColumn Name = new NameColumn();
     public static readonly NodeColumn Version = new VersionColumn();
@@ -26,6 +29,9 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
     public virtual string Unit => unit;
     public virtual SummaryColumn? Summary => null;
     public virtual bool IsNumeric => false;
+
+    /// <summary>Gets whether the column sorts in descending order by default.</summary>
+    public virtual bool IsHighestFirst => IsNumeric;
 
     /// <summary>Gets the column to sort by when this column's heading is clicked.</summary>
     public virtual NodeColumn SortColumn => this;
@@ -174,6 +180,11 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
                 var isWide = cell.Position.Width >= resource.ShortName.Length + " 100%".Length;
                 var text = isWide ? $"{resource.ShortName} {percent}" : $"{percent}{resource.Suffix}";
                 cell.DrawNumber(text, cell.GetStyle(freshness.GetColor(cell.Theme.GetLevelColor(value), cell.Theme)));
+            }
+            else if (column == SummaryColumn.Disk && row.IsDiskFullSoon)
+            {
+                var text = $"{Quantity.Percent(value, cell.Buffer)}{FillingSuffix}";
+                cell.DrawNumber(text, cell.GetStyle(freshness.GetColor(cell.Theme.Warning, cell.Theme)));
             }
             else if (Unit == "1")
             {

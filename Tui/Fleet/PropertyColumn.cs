@@ -11,6 +11,8 @@ internal sealed class PropertyColumn(NodeProperty property) : NodeColumn(propert
 
     public override NodeColumn SortColumn => IsNumeric ? this : Name;
 
+    public override bool IsHighestFirst => IsNumeric && property != NodeProperty.Full;
+
     public override Column Layout
     {
         get

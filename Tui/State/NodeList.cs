@@ -52,8 +52,7 @@ internal sealed class NodeList : RowList<FleetRow>
     public string? FindFilterError() => _fleet is null ? null : _filter.FindError(_fleet.Rows);
 
     /// <summary>Sorts by the given column, or reverses the order if the list is already sorted by that column.</summary>
-    /// <remarks>By default, names sort in ascending order and numbers in descending order.</remarks>
-    public void SortBy(NodeColumn column) => SortBy(column, column == SortColumn ? !Descending : column.IsNumeric);
+    public void SortBy(NodeColumn column) => SortBy(column, column == SortColumn ? !Descending : column.IsHighestFirst);
 
     public void SortBy(NodeColumn column, bool descending)
     {

@@ -214,6 +214,36 @@ public sealed class OverviewBrowserTests : WebUiTestBase
         AssertNoBrowserErrors();
     }
 
+    [FactRequires("chromium")]
+    public async Task Columns_can_be_chosen_on_a_phone()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("viewer");
+        await Page.SetViewportAsync(new() { Width = 360, Height = 700 });
+
+        await ClickButtonAsync("Columns");
+        await ClickAsync("#columns-menu [value=full]");
+
+        await WaitForTextAsync("#table thead", "Full in");
+        await NavigateAsync("./?columns=os,kernel,cores,ram,updates,reboot,full");
+        await WaitForTextAsync("#table thead", "Kernel");
+        await AssertNoOverflowAsync(360, 640);
+        AssertNoBrowserErrors();
+    }
+
+    [FactRequires("chromium")]
+    public async Task Comparing_the_top_nodes_keeps_the_metric()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("viewer");
+        await WaitForExpressionAsync("fetch('api/v1/top?metric=system.cpu.load_average.1m&since=5m').then(response => response.ok)");
+
+        await NavigateAsync("top?metric=system.cpu.load_average.1m&range=5m");
+
+        await WaitForExpressionAsync(
+            "document.querySelector('#compare').getAttribute('href')?.includes('explorer?metric=system.cpu.load_average.1m')");
+    }
+
     private async Task OpenDialogAsync(string function)
     {
         await Page.EvaluateExpressionAsync(

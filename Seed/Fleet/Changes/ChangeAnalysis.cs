@@ -46,6 +46,8 @@ internal sealed class ChangeAnalysis
 
     private IReadOnlyList<BusyWorkload> GrowingPrograms { get; init; } = [];
 
+    private IReadOnlyList<BusyWorkload> FillingDisks { get; init; } = [];
+
     public static long GetEventsFromMs(long fromMs, long atMs) => Math.Min(fromMs, atMs - EventPeriodMs);
 
     /// <summary>Creates the analysis of a period without samples, which lists only events.</summary>
@@ -69,6 +71,9 @@ internal sealed class ChangeAnalysis
                 : new LatestValues(window.History),
             GrowingPrograms = ProgramGrowthDetector.Read(reader, window.History, GetEventsFromMs(fromMs, atMs), atMs, cancellationToken),
             MemoryConsumers = TopConsumers.DescribeMemory(reader.ReadProcesses(fromMs, atMs + 1, cancellationToken)),
+
+            // The text of a disk alert has its own forecast.
+            FillingDisks = forNotification ? [] : FillingDiskDetector.Read(reader, window.History, atMs, cancellationToken),
         };
     }
 
@@ -96,7 +101,7 @@ internal sealed class ChangeAnalysis
             ToMs = _atMs,
             BaselineMs = Window.CanCompare ? Window.BaselineMs : 0,
             Events = { listedEvents.OrderByDescending(e => e.TimeMs) },
-            Workloads = { GetWorkloads(Metrics, processes), GrowingPrograms },
+            Workloads = { GetWorkloads(Metrics, processes), GrowingPrograms, FillingDisks },
             Metrics = { slowdowns.Select(AddPrecedingEvents), Metrics.Take(MaxMetrics).Select(ToMessage) },
             Notes = { GetNotes() },
             Consumers = { GetConsumers(alertSeries).OfType<string>() },
@@ -117,6 +122,8 @@ internal sealed class ChangeAnalysis
         }
 
         var workloads = ProgramGrowthDetector.AddToSummary(GetWorkloads(metrics, processes), GrowingPrograms, alertSeries);
+        var disks = FillingDiskDetector.SelectForSummary(FillingDisks, alertSeries);
+        workloads = alertSeries is null ? workloads.Concat(disks) : disks.Concat(workloads);
         if (alertSeries is not null && Fault.Find(alertSeries.Metric, alertSeries.Attributes) is { } fault)
         {
             metrics = metrics.Where(change => fault.IsRelated(change.Metric));

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ClusterMonitor.Seed.Fleet.Forecasts;
 using ClusterMonitor.Seed.History.Archive;
 using ClusterMonitor.Seed.History.Query;
 
@@ -9,6 +10,12 @@ internal static class ProgramGrowthDetector
 {
     private const int MaxPrograms = 3;
     private const long MaxPeriodMs = 14 * TimeSpan.MillisecondsPerDay;
+    private const double MinGrowthBytes = 20 << 20;
+    private const double MinRelativeGrowth = 0.1;
+
+    // Most programs grow somewhat for a few minutes after they start or when their load rises.
+    private const long ShortDurationMs = 30 * TimeSpan.MillisecondsPerMinute;
+    private const double MinRelativeShortGrowth = 0.5;
 
     /// <summary>The hourly history of a program is read only if its memory rose by this much in the baseline and the window.</summary>
     private const double MinRecentGrowthBytes = 1 << 20;
@@ -32,10 +39,10 @@ internal static class ProgramGrowthDetector
         return
         [
             .. programs.Zip(hours, (series, earlier) => Detect(history, series, earlier, endsFromMs, atMs))
-                .OfType<Growth>()
-                .OrderByDescending(growth => growth.Bytes)
+                .OfType<Finding>()
+                .OrderByDescending(finding => finding.Bytes)
                 .Take(MaxPrograms)
-                .Select(growth => growth.Workload),
+                .Select(finding => finding.Workload),
         ];
 
         static SeriesSelection Select(SeriesExtrema series) =>
@@ -55,46 +62,36 @@ internal static class ProgramGrowthDetector
         return isMemoryAlert ? growth.Concat(workloads) : workloads;
     }
 
-    private static Growth? Detect(NodeExtrema history, SeriesExtrema series, IEnumerable<HistoryPoint> hours, long endsFromMs, long atMs)
+    /// <summary>Returns the smallest growth in bytes that is reported.</summary>
+    public static double GetMinGrowth(double initialBytes, long durationMs) =>
+        Math.Max(MinGrowthBytes, initialBytes * (durationMs < ShortDurationMs ? MinRelativeShortGrowth : MinRelativeGrowth));
+
+    private static Finding? Detect(NodeExtrema history, SeriesExtrema series, IEnumerable<HistoryPoint> hours, long endsFromMs, long atMs)
     {
-        List<MemoryPoint> points =
+        // Short peaks do not affect the lowest value of a step.
+        List<GrowthPoint> points =
         [
-            .. hours.Select(hour => new MemoryPoint(hour.TimeMs, hour.Min)),
-            .. series.Min.Select((bytes, step) => new MemoryPoint(history.GetTimeMs(step), bytes)).Where(p => !double.IsNaN(p.Bytes)),
+            .. hours.Select(hour => new GrowthPoint(hour.TimeMs, hour.Min)),
+            .. series.Min.Select((bytes, step) => new GrowthPoint(history.GetTimeMs(step), bytes)).Where(p => !double.IsNaN(p.Value)),
         ];
 
         // The growth ends before the last point if it has stopped or the program has been restarted.
-        var peak = points.Index().Where(point => point.Item.TimeMs >= endsFromMs).MaxBy(point => point.Item.Bytes).Index;
+        var peak = points.Index().Where(point => point.Item.TimeMs >= endsFromMs).MaxBy(point => point.Item.Value).Index;
         foreach (var end in new[] { peak, points.Count - 1 }.Distinct())
         {
-            if (SteadyGrowth.FindStart(CollectionsMarshal.AsSpan(points)[..(end + 1)]) is { } start)
+            if (SteadyGrowth.FindStart(CollectionsMarshal.AsSpan(points)[..(end + 1)], GetMinGrowth) is { } start)
             {
-                var last = points[end] with { Bytes = series.Max[history.GetStep(points[end].TimeMs)] };
+                var growth = new Growth(points[start], points[end] with { Value = series.Max[history.GetStep(points[end].TimeMs)] });
                 var program = series.Metric.Attribute(ProgramMetrics.Attribute) ?? "";
                 var hasEarlierData = points[start].TimeMs - points[0].TimeMs > ArchiveIntervals.MinuteMs;
-                var text = $"program {program} memory: {Describe(points[start], last, atMs)}{(hasEarlierData ? "" : " (no earlier data)")}";
+                var text = $"program {program} memory: {growth.Describe("By", atMs)}{(hasEarlierData ? "" : " (no earlier data)")}";
                 var workload = new BusyWorkload { Kind = "process", Name = program, Text = text, SinceMs = points[start].TimeMs };
-                return new Growth(workload, last.Bytes - points[start].Bytes);
+                return new Finding(workload, growth.Amount);
             }
         }
 
         return null;
     }
 
-    private static string Describe(MemoryPoint first, MemoryPoint last, long atMs)
-    {
-        var growth = $"grew steadily from {Quantity.Format(first.Bytes, "By")} to {Quantity.Format(last.Bytes, "By")}";
-        var durationMs = last.TimeMs - first.TimeMs;
-
-        // Slow growth does not reach a new peak in every step.
-        var isOngoing = atMs - last.TimeMs <= Math.Max(2 * ArchiveIntervals.MinuteMs, durationMs / 20);
-        return isOngoing
-            ? $"{growth} in the last {FormatMinutes(atMs - first.TimeMs)}"
-            : $"{growth} in {FormatMinutes(durationMs)}, until {FormatMinutes(atMs - last.TimeMs)} earlier";
-    }
-
-    private static string FormatMinutes(long durationMs) =>
-        Durations.Format(ArchiveIntervals.Floor(durationMs + (ArchiveIntervals.MinuteMs / 2), ArchiveIntervals.MinuteMs));
-
-    private sealed record Growth(BusyWorkload Workload, double Bytes);
+    private sealed record Finding(BusyWorkload Workload, double Bytes);
 }

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.ControlPlane.Auth;
+using ClusterMonitor.Seed.Fleet.Forecasts;
 using ClusterMonitor.Seed.Fleet.Membership;
 using ClusterMonitor.Seed.History;
 using ClusterMonitor.Seed.History.Archive;
@@ -19,6 +20,8 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     private readonly FleetTable _table = new();
     private readonly SeedProblemRegistry _problems;
     private readonly DroppedSampleCounter _droppedSamples = new();
+    private readonly FleetForecasts _forecasts = new();
+    private readonly INodeHistory? _history;
     private readonly CpuHistoryReader? _cpuHistoryReader;
     private readonly List<string> _nodesPendingCpuHistory = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -33,7 +36,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
 
     /// <param name="publishers">The actors that publish their state again after this actor has restarted.</param>
     /// <param name="history">
-    /// The source of the last minute of CPU usage at startup, or null to start CPU trails with the first live sample.
+    /// The source of forecasts and of the last minute of CPU usage at startup, or null to use only live samples.
     /// </param>
     public FleetProjection(SeedIdentity seed, ICanTell publishers, TimeProvider clock, INodeHistory? history, SeedProblemRegistry problems)
         : this(seed, publishers, clock, history, problems, getMembers: null)
@@ -51,6 +54,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     {
         _problems = problems;
         _getMembers = getMembers;
+        _history = history;
         _cpuHistoryReader = history is null ? null : new CpuHistoryReader(history);
         _seed = seed;
         _publishers = publishers;
@@ -60,9 +64,18 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         _status = new StatusCache(_table, seed.Version, FleetFramePaginator.GetMaxUrgencyBytes(_maxPageBytes));
         Receive<NodeSampleReceived>(sampled =>
         {
-            _table.Apply(sampled);
+            _table.Apply(sampled, _forecasts.Add(sampled));
             _droppedSamples.Record(sampled.NodeId, sampled.DroppedSamples, NowMs);
             ScheduleFlush();
+            StartForecastRead();
+        });
+        Receive<ForecastsLoaded>(read =>
+        {
+            _forecasts.Complete(read.NodeId, read.Trends);
+            if (read.Error is not null)
+            {
+                _log.Debug("Failed to read the file system forecasts of {Node}: {Error}", read.NodeId, read.Error);
+            }
         });
         Receive<NodeStatusChanged>(s =>
         {
@@ -92,6 +105,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         Receive<NodeRemoved>(r =>
         {
             _table.Apply(r);
+            _forecasts.Remove(r.NodeId);
             _droppedSamples.RemoveNode(r.NodeId);
             ScheduleFlush();
         });
@@ -195,6 +209,17 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         _cpuHistoryReader!.ReadAsync(nodes, NowMs).PipeTo(Self, Self, trails => new CpuHistoryLoaded(trails), e => new Status.Failure(e));
     }
 
+    private void StartForecastRead()
+    {
+        if (_history is null || _forecasts.TryStartRead((long)_clock.GetElapsedTime(0).TotalMilliseconds) is not { } request)
+        {
+            return;
+        }
+
+        FilesystemForecaster.ReadAsync(_history, request.NodeId, request.Mountpoints, request.LastSampleMs).PipeTo(
+            Self, Self, trends => new ForecastsLoaded(request.NodeId, trends), e => new ForecastsLoaded(request.NodeId, null, e.Message));
+    }
+
     private void ScheduleFlush()
     {
         if (_subscribers.HasSubscribers && !Timers.IsTimerActive(FlushTick.Instance))
@@ -242,6 +267,8 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     }
 
     private readonly record struct LoadCpuHistory;
+
+    private sealed record ForecastsLoaded(string NodeId, IReadOnlyList<FilesystemTrend>? Trends, string? Error = null);
 
     private sealed record CpuHistoryLoaded(IReadOnlyDictionary<string, CpuTrail> HistoryByNode);
 }

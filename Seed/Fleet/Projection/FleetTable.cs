@@ -50,10 +50,11 @@ internal sealed class FleetTable
         row.LatestVersion = Version;
     }
 
-    public void Apply(NodeSampleReceived change)
+    /// <param name="summary">The summary to list instead of that of the sample.</param>
+    public void Apply(NodeSampleReceived change, NodeSummary? summary = null)
     {
         var row = GetOrAddRow(change.NodeId);
-        row.SummaryMetrics = change.SummaryMetrics;
+        row.SummaryMetrics = summary ?? change.SummaryMetrics;
         row.ApplicationSample = change.SummaryMetrics.Applications > 0 ? change : null;
         row.CpuHistory.Add(change.SummaryMetrics.TimeMs, change.SummaryMetrics.Cpu);
         row.SummaryMetricsVersion = row.LatestVersion = ++Version;

@@ -191,6 +191,8 @@ internal sealed class ColumnarFleetSerializer
         new Column<double>("maintenance_until", r => r.Status.MaintenanceUntilMs, WriteNumber),
         new Column<double>("stale_since", r => r.Status.IsStale ? Math.Max(r.Metrics.TimeMs, r.Status.SinceMs) : 0, WriteNumber),
         new Column<double>("booted", r => r.Identity.BootedMs, WriteNumber),
+        new Column<double>(NodeProperty.Full.Key, r => RoundTimeToFull(r.SecondsToDiskFull), WriteNumber),
+        CreateTextColumn("filling_mountpoint", r => r.Metrics.FillingMountpoint),
         .. DiskResource.All.Select(CreateDiskResourceColumn),
         .. SummaryColumn.All.Where(IsInTable).Select(CreateNumericColumn),
     ];
@@ -219,6 +221,9 @@ internal sealed class ColumnarFleetSerializer
         "By/s" => Math.Round(value),
         _ => Math.Round(value, 1),
     };
+
+    /// <summary>Omits the seconds where they are not displayed, so that the column does not change in every frame.</summary>
+    private static double RoundTimeToFull(double seconds) => seconds < 600 ? Math.Floor(seconds) : Math.Floor(seconds / 60) * 60;
 
     private static void WriteNumber(Utf8JsonWriter writer, double value)
     {

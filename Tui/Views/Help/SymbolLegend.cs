@@ -1,3 +1,4 @@
+using ClusterMonitor.Tui.Fleet;
 using ClusterMonitor.Tui.Views.Alerts;
 
 namespace ClusterMonitor.Tui.Views.Help;
@@ -46,6 +47,7 @@ internal static class SymbolLegend
                 new("web-1 +4", "in problems: 4 more nodes or checks have the same cause"),
                 new("ack: ann", "in problems: acknowledged by ann"),
                 new($"{critical} {warning} {theme.ResolvedGlyph}", $"below a chart: an alert fired or resolved ({theme.ResolvedGlyph})"),
+                new($"{MarkRenderer.Glyph}", "below a chart: a mark, such as a deployment; :events has its text"),
                 new(theme.SparklineGlyphs, "in a sparkline: lowest to highest"),
                 new($"{theme.MarkGlyph}", "marked row"),
                 new($"{theme.SortAscendingGlyph} {theme.SortDescendingGlyph}", "beside a heading: sort order"),
@@ -55,6 +57,7 @@ internal static class SymbolLegend
                 new("~", "before the time of a log line: estimated"),
                 new($"97%{DiskResource.Inodes.Suffix}", "in DISK: inode usage, if higher than space usage"),
                 new($"97%{DiskResource.Metadata.Suffix}", "in DISK: btrfs metadata usage, if above 50% and space usage"),
+                new($"61%{NodeColumn.FillingSuffix}", "in DISK: a file system is forecast to be full within a day", theme.Warning),
                 new("~99.98%", "availability of a period that was not fully observed"),
                 new($"{theme.Ellipsis}", "truncated text, or still loading"),
             ]),

@@ -16,6 +16,7 @@ public sealed class FleetRowTests
                 FieldType.Double => (double)field.FieldNumber,
                 FieldType.Int64 => (long)field.FieldNumber,
                 FieldType.Bool => true,
+                FieldType.String => field.Name,
                 _ => field.FieldNumber,
             });
         }

@@ -12,7 +12,7 @@ public sealed class NodeTableWriterTests
         using var output = new StringWriter { NewLine = "\n" };
         var fleet = new FleetState();
         var known = new NodeIdentity { Name = "a", Os = "Debian", Kernel = "6.1", Cores = 4, MemoryBytes = 8L << 30 };
-        var summary = new NodeSummary { TimeMs = 1, Updates = 0, RebootRequired = false };
+        var summary = new NodeSummary { TimeMs = 1, Updates = 0, RebootRequired = false, DiskFullInS = 5_040 };
         var up = new NodeStatus { State = AvailabilityState.AvailabilityUp };
         fleet.Apply(new FleetFrame
         {
@@ -26,7 +26,31 @@ public sealed class NodeTableWriterTests
 
         NodeTableWriter.WriteProperties(new CommandOutput(CreateContext(output)), fleet, NodeFilter.None, NodeProperty.All);
 
-        Assert.Matches(@"REBOOT\na +up +Debian +6.1 +4 +8.00 GiB +0 +no\nb +up( +-){6}\n", output.ToString());
+        Assert.Matches(@"FULL IN\na +up +Debian +6.1 +4 +8.00 GiB +0 +no +1h 24m\nb +up( +-){7}\n", output.ToString());
+    }
+
+    [Fact]
+    public void The_disks_that_will_be_full_first_within_a_day_follow_the_list()
+    {
+        using var output = new StringWriter { NewLine = "\n" };
+        var context = CreateContext(output) with { Error = output };
+        int[] hoursToFull = [9, 30, 2, 0, 5];
+        var nodes = hoursToFull.Select(hours => new FleetNode
+        {
+            NodeId = $"n{hours}",
+            Identity = new() { Name = $"n{hours}" },
+            Status = new() { State = AvailabilityState.AvailabilityUp },
+            Summary = new() { TimeMs = 1, DiskFullInS = hours * 3600, FillingMountpoint = "/var" },
+        });
+        var fleet = new FleetState();
+        fleet.Apply(new FleetFrame { Full = true, Nodes = { nodes } });
+
+        NodeTableWriter.WriteStatus(new CommandOutput(context), fleet, new Clock(context.Time));
+
+        Assert.Contains(
+            "filling up: n0: /var full\nfilling up: n2: /var full in 2h\nfilling up: n5: /var full in 5h\nand 1 more;",
+            output.ToString(),
+            StringComparison.Ordinal);
     }
 
     [Fact]

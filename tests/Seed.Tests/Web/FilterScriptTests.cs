@@ -31,7 +31,7 @@ public sealed class FilterScriptTests : IDisposable
         frame.Nodes.Add(CreateNode("web(1)*.example", AvailabilityDown, ("Rack", "a1")));
         frame.Nodes.Add(CreateNode("数据-\u001b", AvailabilityUnreachable));
         frame.Nodes[0].Identity.MergeFrom(new NodeIdentity { Kernel = "6.1.0-31-amd64", Cores = 8, MemoryBytes = 16L << 30 });
-        frame.Nodes[0].Summary.MergeFrom(new NodeSummary { RebootRequired = true, Updates = 3 });
+        frame.Nodes[0].Summary.MergeFrom(new NodeSummary { RebootRequired = true, Updates = 3, DiskFullInS = 5_400 });
         frame.Nodes[1].Identity.MergeFrom(new NodeIdentity { Os = "Alpine Linux", Kernel = "6.12.4", Cores = 2, MemoryBytes = 1L << 30 });
         frame.Nodes[1].Summary.MergeFrom(new NodeSummary { RebootRequired = false });
         _fleet.Apply(frame);
@@ -83,6 +83,9 @@ public sealed class FilterScriptTests : IDisposable
     [InlineData("ram<2G", "GPU-A002")]
     [InlineData("updates<5", "gpu-a001")]
     [InlineData("reboot:yes", "gpu-a001")]
+    [InlineData("full<1d", "gpu-a001")]
+    [InlineData("full>1.4h full<91m", "gpu-a001")]
+    [InlineData("full<1h", "")]
     [InlineData("Reboot:No", "GPU-A002")]
     public void A_property_selects_only_the_nodes_for_which_it_is_known(string filter, string expected)
     {
@@ -97,6 +100,9 @@ public sealed class FilterScriptTests : IDisposable
     [InlineData("reboot:maybe", "invalid term \"reboot:maybe\"")]
     [InlineData("os=debian", "no node has the label \"os\"; use state:")]
     [InlineData("ram>16", "missing unit in \"ram>16\"; write it like ram>16GiB")]
+    [InlineData("full<24", "missing unit in \"full<24\"; write it like full<24h")]
+    [InlineData("full<2days", "invalid comparison")]
+    [InlineData("full<-2d", "invalid comparison")]
     [InlineData("reboot", "the field \"reboot\" needs a value; use state:")]
     [InlineData("!Updates", "the field \"Updates\" needs a value")]
     [InlineData("cpu:80", "unknown field \"cpu\"")]

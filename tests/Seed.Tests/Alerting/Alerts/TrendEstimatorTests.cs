@@ -1,5 +1,3 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
-
 namespace ClusterMonitor.Seed.Tests.Alerting.Alerts;
 
 public sealed class TrendEstimatorTests

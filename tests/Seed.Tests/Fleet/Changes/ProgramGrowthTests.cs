@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Fleet.Changes;
+using ClusterMonitor.Seed.Fleet.Forecasts;
 using ClusterMonitor.Seed.History.Query;
 using ClusterMonitor.Seed.Tests.Fleet.Nodes;
 using ClusterMonitor.Seed.Tests.History;
@@ -38,10 +39,10 @@ public sealed class ProgramGrowthTests : ArchiveTestBase
     public void Only_steady_growth_is_found(string shape)
     {
         var (getMebibytes, start) = Shapes[shape];
-        var points = Enumerable.Range(0, 240).Select(minute => new MemoryPoint(minute * 60_000L, getMebibytes(minute) * (1 << 20)))
-            .Where(point => !double.IsNaN(point.Bytes)).ToArray();
+        var points = Enumerable.Range(0, 240).Select(minute => new GrowthPoint(minute * 60_000L, getMebibytes(minute) * (1 << 20)))
+            .Where(point => !double.IsNaN(point.Value)).ToArray();
 
-        Assert.Equal(start * 60_000L, SteadyGrowth.FindStart(points) is { } index ? points[index].TimeMs : null);
+        Assert.Equal(start * 60_000L, FindStart(points) is { } index ? points[index].TimeMs : null);
     }
 
     [Fact]
@@ -51,11 +52,11 @@ public sealed class ProgramGrowthTests : ArchiveTestBase
         {
             var random = new Random(seed);
             var noise = Enumerable.Range(0, 240)
-                .Select(minute => new MemoryPoint(minute * 60_000L, 5e8 + random.Next(30_000_000))).ToArray();
-            var leak = noise.Select((point, minute) => point with { Bytes = point.Bytes + (5e6 * Math.Max(0, minute - 140)) }).ToArray();
+                .Select(minute => new GrowthPoint(minute * 60_000L, 5e8 + random.Next(30_000_000))).ToArray();
+            var leak = noise.Select((point, minute) => point with { Value = point.Value + (5e6 * Math.Max(0, minute - 140)) }).ToArray();
 
-            Assert.Null(SteadyGrowth.FindStart(noise));
-            Assert.InRange(SteadyGrowth.FindStart(leak)!.Value, 120, 147);
+            Assert.Null(FindStart(noise));
+            Assert.InRange(FindStart(leak)!.Value, 120, 147);
         }
     }
 
@@ -106,6 +107,8 @@ public sealed class ProgramGrowthTests : ArchiveTestBase
         Assert.EndsWith("in the last 20m (no earlier data)", Assert.Single(changes.Workloads).Text, StringComparison.Ordinal);
         Assert.Equal(isNamed, changes.Summary.Contains(changes.Workloads[0].Text));
     }
+
+    private static int? FindStart(GrowthPoint[] points) => SteadyGrowth.FindStart(points, ProgramGrowthDetector.GetMinGrowth);
 
     private static long GetTimeMs(int minute) => NodeTestData.T0 + (minute * 60_000L);
 

@@ -36,7 +36,24 @@ public sealed class NodesViewTests : ViewTestBase
         Press(Key.End);
         Type(" ");
 
-        Assert.Matches(@"(?s)\[x\] state.*\[x\] reboot", ScreenText);
+        Assert.Matches(@"(?s)\[x\] state.*\[x\] full", ScreenText);
+    }
+
+    [Fact]
+    public void A_disk_that_will_be_full_soon_is_flagged_and_sorts_first()
+    {
+        var rows = _state.Nodes.Rows.Where(row => row.HasCurrentMetrics).TakeLast(2).ToList();
+        rows[0].Metrics.DiskFullInS = 3 * 86_400;
+        rows[1].Metrics.DiskFullInS = 5_040;
+        Type(":columns\n");
+        Press(Key.End);
+        Type(" \n");
+
+        _state.Nodes.SortBy(_state.Nodes.Columns[^1]);
+        _state.Nodes.Refresh(_state.Fleet);
+
+        Assert.Equal([rows[1].Id, rows[0].Id], _state.Nodes.Rows.Take(2).Select(row => row.Id));
+        Assert.Matches(@"\d%! .* 1h 24m.*\n(?!.*%!).* 3d", string.Join('\n', Draw(160, 45)));
     }
 
     [Fact]

@@ -34,7 +34,7 @@ import { createAlertQuery, loadChanges } from './query.js';
  * @property {string[]} notes
  * @property {string[]} consumers
  * @property {ChangeEvent[]} events
- * @property {{ text: string, since: string | null }[]} workloads
+ * @property {{ kind: string, text: string, since: string | null }[]} workloads
  * @property {MetricChange[]} metrics
  */
 
@@ -92,6 +92,15 @@ function renderSection(title, items) {
 }
 
 /**
+ * @param {string} title
+ * @param {Changes['workloads']} workloads
+ */
+function renderGrowth(title, workloads) {
+  return renderSection(title,
+    workloads.flatMap(({ text, since }) => since ? [h('li', {}, `${text}, since ${formatDateTime(since)}`)] : []));
+}
+
+/**
  * @param {string} time
  * @param {string | HTMLElement} content
  */
@@ -121,8 +130,8 @@ function renderChanges(changes) {
     h('p', { class: 'quiet' }, `${changes.node}, ${formatDateTime(changes.from, true)} – ${formatTime(changes.to)}`),
     h('ul', { class: 'stack tight summary' }, summary.map(line => h('li', {}, renderMessage(line)))),
     changes.notes.length > 0 && h('ul', { class: 'quiet' }, changes.notes.map(note => h('li', {}, renderMessage(note)))),
-    renderSection('Growing memory', changes.workloads.flatMap(({ text, since }) =>
-      since ? [h('li', {}, `${text}, since ${formatDateTime(since)}`)] : [])),
+    renderGrowth('Growing memory', changes.workloads.filter(({ kind }) => kind !== 'filesystem')),
+    renderGrowth('Filling disks', changes.workloads.filter(({ kind }) => kind === 'filesystem')),
     renderSection('Other slowdowns', otherSlowdowns.map(renderSlowdown)),
     renderSection('Events', renderEvents(changes.events)),
     renderSection('Processes and containers', changes.workloads.filter(({ since }) => !since).map(({ text }) => h('li', {}, text))),

@@ -3,12 +3,15 @@ import { matchesPattern } from '../lib/patterns.js';
 
 /** @typedef {import('./fleet.js').Fleet} Fleet */
 /** @typedef {(fleet: Fleet, index: number) => boolean} NodePredicate */
-/** @typedef {import('./fleet.js').MetricColumn | 'cores' | 'memory_bytes'} NumberColumn */
+/** @typedef {import('./fleet.js').MetricColumn | 'cores' | 'memory_bytes' | 'full'} NumberColumn */
 
 /** @type {Record<string, NumberColumn>} */
 const NUMBER_COLUMNS = {
-  cpu: 'cpu', mem: 'mem', memory: 'mem', swap: 'swap', disk: 'disk', load: 'load1', updates: 'updates', cores: 'cores',
+  cpu: 'cpu', mem: 'mem', memory: 'mem', swap: 'swap', disk: 'disk', load: 'load1', updates: 'updates', cores: 'cores', full: 'full',
 };
+
+/** @type {Record<string, number>} */
+const SECONDS_PER_UNIT = { s: 1, m: 60, h: 3600, d: 86_400 };
 
 /** @type {Record<string, NumberColumn>} */
 const SIZE_COLUMNS = {
@@ -41,7 +44,7 @@ const NODE_FIELDS = {
   stateAliases: ['expected-off'],
   textFields: ['os', 'kernel', 'reboot'],
   usage: 'use state:, version:, os:, kernel:, reboot:yes, reboot:no, LABEL=VALUE, or < and > with '
-    + 'cpu, mem, swap, disk, rx, tx, read, write, load, updates, cores, ram',
+    + 'cpu, mem, swap, disk, rx, tx, read, write, load, updates, cores, ram, full',
   isComparable: field => Object.hasOwn({ ...NUMBER_COLUMNS, ...SIZE_COLUMNS }, field.toLowerCase()),
 };
 
@@ -70,6 +73,12 @@ function parseNumber(text) {
   return /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(number) ? Number(number) : null;
 }
 
+/** @param {string} text */
+function parseSeconds(text) {
+  const match = /^(\d+(?:\.\d+)?)([smhd])$/.exec(text);
+  return match ? Number(match[1]) * SECONDS_PER_UNIT[match[2]] : null;
+}
+
 /**
  * Parses a term such as `cpu>80`. Returns null for other terms.
  * @param {string} term
@@ -81,7 +90,8 @@ function parseComparison(term) {
   if (!isSize && !Object.hasOwn(NUMBER_COLUMNS, name)) {
     return null;
   }
-  const threshold = (isSize ? parseSize : parseNumber)(term.slice(position + 1));
+  const parse = name === 'full' ? parseSeconds : parseNumber;
+  const threshold = (isSize ? parseSize : parse)(term.slice(position + 1));
 
   // In "ram>16", the number is not meant as bytes.
   if (name === 'ram' && threshold !== 0 && !/[a-z]$/i.test(term)) {
@@ -227,10 +237,10 @@ export function describeTermError({ term, isNegated }, fields, labelKeys) {
     return `invalid term "${term}"; ${fields.usage}`;
   }
   if (separator !== ':' && fields.isComparable(field) && /^\d+(\.\d+)?$/.test(value)) {
-    return `missing unit in "${term}"; write it like ${term}GiB`;
+    return `missing unit in "${term}"; write it like ${term}${field.toLowerCase() === 'full' ? 'h' : 'GiB'}`;
   }
   return separator !== ':' && fields.isComparable(field)
-    ? `invalid comparison "${term}"; write it like cpu>80, rx<10MB or ram>8GiB`
+    ? `invalid comparison "${term}"; write it like cpu>80, rx<10MB, ram>8GiB or full<2d`
     : `unknown field "${field}"; ${fields.usage}`;
 }
 

@@ -40,6 +40,8 @@ import { isReporting } from '../lib/states.js';
  * @property {number[]} memory_bytes
  * @property {number[]} disk_shows_inodes 1 if `disk` is the share of inodes in use, and 0 otherwise.
  * @property {number[]} disk_shows_metadata 1 if `disk` is the btrfs metadata usage, and 0 otherwise.
+ * @property {(number | null)[]} full The seconds until the first file system is forecast to be full.
+ * @property {string[]} filling_mountpoint The file system that `full` refers to.
  * @property {(number | null)[]} day The availability in the last 24 hours, from 0 to 1.
  * @property {number[]} day_unobserved The share of the last 24 hours that was not observed.
  * @property {Record<string, string>[]} label_map

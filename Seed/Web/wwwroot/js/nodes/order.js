@@ -42,6 +42,9 @@ function createRanking(fleet, key) {
     return index => -(fleet[METRIC_SORT_KEYS[key]][index] ?? -1);
   }
   const property = getShownProperties().find(shown => shown.key === key);
+  if (property?.isLowestFirst) {
+    return index => Number(property.getValue(fleet, index) ?? Number.MAX_SAFE_INTEGER);
+  }
   if (property?.format) {
     return index => -Number(property.getValue(fleet, index) ?? -1);
   }

@@ -1,6 +1,7 @@
 // The optional columns of the node table. The selection is stored in the URL as `columns=os,kernel`.
 import { find, h } from '../lib/dom.js';
 import { formatSize } from '../lib/format.js';
+import { SECOND, formatDuration } from '../lib/time.js';
 import { getParam, onUrlChange, setParams } from '../lib/url.js';
 
 /**
@@ -9,7 +10,13 @@ import { getParam, onUrlChange, setParams } from '../lib/url.js';
  * @property {string} title
  * @property {(fleet: import('./fleet.js').Fleet, index: number) => string | number | null} getValue Returns null if it is unknown.
  * @property {(value: number) => string} [format] Set for a number.
+ * @property {boolean} [isLowestFirst] Whether a number sorts in ascending order by default.
  */
+
+/** @param {number} seconds */
+export function formatTimeToFull(seconds) {
+  return seconds > 0 ? formatDuration(seconds * SECOND) : 'Now';
+}
 
 /** @type {NodeProperty[]} */
 export const PROPERTIES = [
@@ -19,6 +26,7 @@ export const PROPERTIES = [
   { key: 'ram', title: 'RAM', getValue: (fleet, index) => fleet.memory_bytes[index] || null, format: formatSize },
   { key: 'updates', title: 'Updates', getValue: (fleet, index) => fleet.updates?.[index] ?? null, format: String },
   { key: 'reboot', title: 'Reboot', getValue: (fleet, index) => fleet.reboot?.[index] ?? null, format: value => value ? 'Yes' : 'No' },
+  { key: 'full', title: 'Full in', getValue: (fleet, index) => fleet.full[index], format: formatTimeToFull, isLowestFirst: true },
 ];
 
 export function getShownProperties() {

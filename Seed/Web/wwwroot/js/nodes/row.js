@@ -2,11 +2,11 @@
 import { h, setText } from '../lib/dom.js';
 import { NO_DATA, formatPercent, formatRate } from '../lib/format.js';
 import { SEVERITIES, STATES, getUsageTone, renderStatus } from '../lib/states.js';
-import { formatDateTime, formatDuration, localizeTimestamps } from '../lib/time.js';
+import { DAY, SECOND, formatDateTime, formatDuration, localizeTimestamps } from '../lib/time.js';
 import { getPageUrl } from '../lib/url.js';
 import { getLabelTerm } from './filter.js';
 import { getCpuHistory, getDiskResource, hasCurrentValues } from './fleet.js';
-import { PROPERTIES } from './properties.js';
+import { PROPERTIES, formatTimeToFull } from './properties.js';
 import { createSparkline } from './sparkline.js';
 
 /** @typedef {import('./fleet.js').Fleet} Fleet */
@@ -38,6 +38,24 @@ function renderLabels(labels) {
   const tags = entries.slice(0, MAX_LABELS).map(([key, value]) =>
     h('button', { class: 'tag', tabindex: -1, 'data-term': getLabelTerm(key, value) }, `${key}=`, h('b', {}, value)));
   return others.length ? [...tags, h('span', { class: 'tag', title: others.join('\n') }, `+${others.length}`)] : tags;
+}
+
+/**
+ * Returns the text beside the disk usage: the resource that is shown instead of space, or a forecast of less than a day.
+ * @param {Fleet} fleet
+ * @param {number} index
+ */
+function getDiskNote(fleet, index) {
+  const resource = getDiskResource(fleet, index);
+  if (resource) {
+    return { text: resource.name, title: 'Shown because it is higher than disk space usage', className: 'quiet' };
+  }
+  const seconds = fleet.full[index];
+  if (seconds === null || seconds * SECOND >= DAY) {
+    return null;
+  }
+  const forecast = seconds > 0 ? `will be full in ${formatTimeToFull(seconds)}` : 'is full';
+  return { text: seconds > 0 ? 'filling' : 'full', title: `${fleet.filling_mountpoint[index]} ${forecast}`, className: 'tone warn' };
 }
 
 /** @param {Element} graphic */
@@ -73,10 +91,10 @@ export function createNodeRow(name, marked) {
   const sparkline = createSparkline();
   const createMeter = () => h('meter', { max: 100, 'aria-hidden': 'true' });
   const [cpu, memory, disk] = [sparkline.element, createMeter(), createMeter()].map(createGauge);
-  const diskLabel = h('small', { class: 'disk-resource quiet', title: 'Shown because it is higher than disk space usage' });
+  const diskLabel = h('small', { class: 'disk-note' });
   disk.element.append(diskLabel);
   const numbers = Array.from({ length: 4 }, () => h('td', { class: 'num p3' }));
-  const properties = PROPERTIES.map(({ format }) => h('td', { class: format ? 'num p2' : 'p2' }));
+  const properties = PROPERTIES.map(({ format }) => h('td', { class: format ? 'num property' : 'property' }));
   const labels = h('td', { class: 'labels p2' });
   const element = h('tr', {},
     h('td', {}, mark, link), status, alerts, reason, cpu.element, memory.element, disk.element, numbers, properties, version, labels);
@@ -143,9 +161,11 @@ export function createNodeRow(name, marked) {
     cpu.update(fleet.cpu[index]);
     memory.update(fleet.mem[index]);
     disk.update(fleet.disk[index]);
-    const diskResource = getDiskResource(fleet, index);
-    diskLabel.hidden = !diskResource;
-    setText(diskLabel, diskResource?.name ?? '');
+    const note = getDiskNote(fleet, index);
+    diskLabel.hidden = !note;
+    diskLabel.className = `disk-note ${note?.className ?? ''}`;
+    diskLabel.title = note?.title ?? '';
+    setText(diskLabel, note?.text ?? '');
     sparkline.update(getCpuHistory(fleet, [index]));
     const booted = fleet.booted[index];
     [

@@ -25,7 +25,7 @@ const COLUMNS = [
   { sortKey: 'tx', title: 'Net TX', className: 'num p3' },
   { sortKey: 'load', title: 'Load', className: 'num p3' },
   { sortKey: 'uptime', title: 'Uptime', className: 'num p3' },
-  ...PROPERTIES.map(({ key, title, format }) => ({ sortKey: key, title, className: format ? 'num p2' : 'p2' })),
+  ...PROPERTIES.map(({ key, title, format }) => ({ sortKey: key, title, className: format ? 'num property' : 'property' })),
 ];
 
 /** @param {string} sortKey */
@@ -85,6 +85,7 @@ export function createNodeTable(table, fleet, marked) {
     }
     const shown = getShownProperties();
     headers.slice(-PROPERTIES.length).forEach((header, column) => header.hidden = !shown.includes(PROPERTIES[column]));
+    table.classList.toggle('has-properties', shown.length > 0);
     const rowHeight = getRowHeight();
     const visibleCount = Math.ceil(innerHeight / rowHeight);
     const firstVisible = Math.min(Math.floor(-body.getBoundingClientRect().top / rowHeight), items.length - visibleCount);
@@ -130,7 +131,7 @@ export function createNodeTable(table, fleet, marked) {
       items = groups.flatMap(group => group.title === null ? group.names : [group, ...group.names]);
       table.ariaRowCount = String(items.length + 1);
       COLUMNS.forEach(({ sortKey }, column) => {
-        const isDescending = !['name', 'os', 'kernel'].includes(sortKey) !== sort.startsWith('-');
+        const isDescending = !['name', 'os', 'kernel', 'full'].includes(sortKey) !== sort.startsWith('-');
         headers[column].ariaSort = sort.replace(/^-/, '') !== sortKey ? null : isDescending ? 'descending' : 'ascending';
       });
     },

@@ -1,7 +1,4 @@
-namespace ClusterMonitor.Seed.Fleet.Changes;
-
-/// <param name="Bytes">The lowest value in the step that starts at the time, which short peaks do not affect.</param>
-internal readonly record struct MemoryPoint(long TimeMs, double Bytes);
+namespace ClusterMonitor.Seed.Fleet.Forecasts;
 
 /// <summary>Distinguishes a leak from a jump, a warm-up and a sawtooth: a leak grows in every part of its period.</summary>
 internal static class SteadyGrowth
@@ -11,31 +8,27 @@ internal static class SteadyGrowth
     /// <summary>The least growth in each part, relative to the mean of the parts.</summary>
     private const double MinPartShare = 0.4;
 
-    /// <summary>A larger decrease, relative to the growth, is a restart or a release of memory.</summary>
+    /// <summary>A larger decrease, relative to the growth, is a restart or a cleanup.</summary>
     private const double MaxDropShare = 0.25;
 
     private const long MinDurationMs = 3 * TimeSpan.MillisecondsPerMinute;
-    private const double MinGrowthBytes = 20 << 20;
-    private const double MinRelativeGrowth = 0.1;
-
-    // Most programs grow somewhat for a few minutes after they start or when their load rises.
-    private const long ShortDurationMs = 30 * TimeSpan.MillisecondsPerMinute;
-    private const double MinRelativeShortGrowth = 0.5;
 
     /// <summary>Returns the index at which the longest steady growth up to the last point began, or null if there is none.</summary>
     /// <param name="points">The points in chronological order, without those that were not measured.</param>
-    public static int? FindStart(ReadOnlySpan<MemoryPoint> points)
+    /// <param name="getMinGrowth">Returns the smallest growth that counts for an initial value and a duration in milliseconds.</param>
+    public static int? FindStart(ReadOnlySpan<GrowthPoint> points, Func<double, long, double> getMinGrowth)
     {
         int? start = null;
-        var lowestLater = points[^1].Bytes;
+        var lowestLater = points[^1].Value;
         var largestDrop = 0.0;
         var longestGapMs = 0L;
         for (var i = points.Length - 2; i >= 0; i--)
         {
-            largestDrop = Math.Max(largestDrop, points[i].Bytes - lowestLater);
-            lowestLater = Math.Min(lowestLater, points[i].Bytes);
+            largestDrop = Math.Max(largestDrop, points[i].Value - lowestLater);
+            lowestLater = Math.Min(lowestLater, points[i].Value);
             longestGapMs = Math.Max(longestGapMs, points[i + 1].TimeMs - points[i].TimeMs);
-            if (IsSteady(points[i..], largestDrop, longestGapMs))
+            var minGrowth = getMinGrowth(points[i].Value, points[^1].TimeMs - points[i].TimeMs);
+            if (IsSteady(points[i..], minGrowth, largestDrop, longestGapMs))
             {
                 start = i + FindOnset(points[i..], largestDrop);
             }
@@ -44,12 +37,11 @@ internal static class SteadyGrowth
         return start;
     }
 
-    private static bool IsSteady(ReadOnlySpan<MemoryPoint> points, double largestDrop, long longestGapMs)
+    private static bool IsSteady(ReadOnlySpan<GrowthPoint> points, double minGrowth, double largestDrop, long longestGapMs)
     {
         var first = points[0];
-        var growth = points[^1].Bytes - first.Bytes;
+        var growth = points[^1].Value - first.Value;
         var durationMs = points[^1].TimeMs - first.TimeMs;
-        var minGrowth = Math.Max(MinGrowthBytes, first.Bytes * (durationMs < ShortDurationMs ? MinRelativeShortGrowth : MinRelativeGrowth));
 
         // Interpolation would turn a jump during a long gap into growth.
         if (durationMs < MinDurationMs || growth < minGrowth || largestDrop > growth * MaxDropShare || longestGapMs > durationMs / 2)
@@ -57,7 +49,7 @@ internal static class SteadyGrowth
             return false;
         }
 
-        var previous = first.Bytes;
+        var previous = first.Value;
         for (var part = 1; part <= PartCount; part++)
         {
             var value = Interpolate(points, first.TimeMs + (durationMs * part / PartCount));
@@ -72,7 +64,7 @@ internal static class SteadyGrowth
         return true;
     }
 
-    private static double Interpolate(ReadOnlySpan<MemoryPoint> points, long timeMs)
+    private static double Interpolate(ReadOnlySpan<GrowthPoint> points, long timeMs)
     {
         var index = 1;
         while (points[index].TimeMs < timeMs)
@@ -81,16 +73,16 @@ internal static class SteadyGrowth
         }
 
         var (before, after) = (points[index - 1], points[index]);
-        return double.Lerp(before.Bytes, after.Bytes, (double)(timeMs - before.TimeMs) / (after.TimeMs - before.TimeMs));
+        return double.Lerp(before.Value, after.Value, (double)(timeMs - before.TimeMs) / (after.TimeMs - before.TimeMs));
     }
 
     /// <summary>The first part can begin before the growth, so this returns the last point that is still at the initial level.</summary>
     /// <param name="largestDrop">An estimate of the noise.</param>
-    private static int FindOnset(ReadOnlySpan<MemoryPoint> points, double largestDrop)
+    private static int FindOnset(ReadOnlySpan<GrowthPoint> points, double largestDrop)
     {
-        var level = points[0].Bytes + Math.Max(largestDrop / 2, 0.002 * (points[^1].Bytes - points[0].Bytes));
+        var level = points[0].Value + Math.Max(largestDrop / 2, 0.002 * (points[^1].Value - points[0].Value));
         var onset = points.Length - 1;
-        while (points[onset].Bytes > level)
+        while (points[onset].Value > level)
         {
             onset--;
         }

@@ -1,10 +1,10 @@
 using ClusterMonitor.Seed.Alerting.Reports;
-using ClusterMonitor.Seed.Api;
+using ClusterMonitor.Seed.Fleet.Forecasts;
 using ClusterMonitor.Seed.History;
 using ClusterMonitor.Seed.History.Query;
 using ClusterMonitor.Seed.Tests.Alerting.Alerts.Queries;
 
-namespace ClusterMonitor.Seed.Tests.Api;
+namespace ClusterMonitor.Seed.Tests.Fleet.Forecasts;
 
 public sealed class FilesystemForecasterTests
 {
@@ -48,7 +48,7 @@ public sealed class FilesystemForecasterTests
             .Select(second => (TimeMs: StartMs + (second * 1000L), Math.Round(0.3 + (Math.Max(0, second - flatSeconds) * rate), 4)))
             .ToList();
 
-        var forecast = FilesystemForecaster.Estimate("/", points)!;
+        var forecast = Estimate(points)!;
 
         Assert.InRange((forecast.FullMs - points[^1].TimeMs) / 1000.0, remainingSeconds * 0.95, remainingSeconds * 1.05);
     }
@@ -62,7 +62,7 @@ public sealed class FilesystemForecasterTests
 
     [Fact]
     public void The_forecast_is_unknown_without_enough_history() =>
-        Assert.Null(FilesystemForecaster.Estimate("/", [.. Enumerable.Range(0, 30).Select(i => (StartMs + (i * 1000L), i / 100.0))]));
+        Assert.Null(Estimate(Enumerable.Range(0, 30).Select(i => (StartMs + (i * 1000L), i / 100.0))));
 
     [Fact]
     public async Task Forecasts_and_reports_use_the_stored_samples()
@@ -74,7 +74,7 @@ public sealed class FilesystemForecasterTests
             .ToList();
         var lastMs = samples[^1].TimeMs;
 
-        var forecast = Assert.Single(await ReadAsync(node => FilesystemForecaster.Read(node, ["/data"], lastMs)));
+        var forecast = Assert.Single(await ReadAsync(node => FilesystemForecaster.Read(node, ["/data"], lastMs, default))).ToMessage();
         var usage = await ReadAsync(node => NodeUsage.FromHistory(node, StartMs, lastMs + 1, CancellationToken.None));
 
         Assert.InRange(ToMinute(forecast.GrowingSinceMs), 9, 10);
@@ -88,5 +88,8 @@ public sealed class FilesystemForecasterTests
     private static long ToMinute(long timeMs) => (timeMs - StartMs) / MinuteMs;
 
     private static FilesystemForecast? Estimate(Func<int, double> getValue) =>
-        FilesystemForecaster.Estimate("/", [.. Enumerable.Range(0, Minutes).Select(i => (StartMs + (i * MinuteMs), getValue(i)))]);
+        Estimate(Enumerable.Range(0, Minutes).Select(i => (StartMs + (i * MinuteMs), getValue(i))));
+
+    private static FilesystemForecast? Estimate(IEnumerable<(long TimeMs, double Value)> points) => FilesystemForecaster
+        .Estimate("/", [], [.. points.Select(p => new HistoryPoint(p.TimeMs, 1, p.Value, p.Value, p.Value))])?.ToMessage();
 }

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
+namespace ClusterMonitor.Seed.Common;
 
 /// <summary>Measures the slope of a value in three consecutive intervals that end with its latest sample.</summary>
 internal struct RecentGrowth

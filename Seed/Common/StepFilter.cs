@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
+namespace ClusterMonitor.Seed.Common;
 
 /// <summary>Removes a one-time step, such as a new reservation or a preallocated file, which a regression would report as growth.</summary>
 internal static class StepFilter

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
+namespace ClusterMonitor.Seed.Common;
 
 /// <summary>
 /// Estimates a slope by least-squares regression over up to <see cref="MaxBuckets"/> bucket averages. Buckets are merged in pairs until
@@ -12,6 +12,9 @@ internal sealed class TrendEstimator(long windowMs)
     /// <summary>A later time is too uncertain to be shown.</summary>
     public const double HorizonSeconds = 30 * 86_400;
 
+    /// <summary>ZFS and btrfs reject writes slightly below 100%.</summary>
+    public const double EffectivelyFullRatio = 0.998;
+
     private const long InitialBucketWidthMs = 5_000;
 
     // An increase within this fraction of the window counts as a step, such as a copy that takes 45 minutes in a window of 6 hours.
@@ -20,9 +23,6 @@ internal sealed class TrendEstimator(long windowMs)
     // The minimum slope, in units per second. Smaller slopes are treated as flat. At this rate, the value takes more than three years to
     // change by one unit.
     private const double MinSlope = 1e-8;
-
-    // ZFS and btrfs reject writes slightly below 100%.
-    private const double EffectivelyFullRatio = 0.998;
 
     // Five times the resolution of a stored ratio.
     private const double MinVisibleGrowth = 0.0005;
