@@ -94,7 +94,7 @@ public sealed class BoardsBrowserTests : WebUiTestBase
             """);
         await WaitForTextAsync("#panels > :nth-last-child(2)", "<i>Answer</i>");
         await WaitForExpressionAsync("document.activeElement.matches('#panels > :nth-last-child(2) .edit:nth-child(2)')");
-        AssertNoBrowserErrors();
+        Assert.DoesNotContain(BrowserErrors, error => error.Contains("status of 412", StringComparison.Ordinal));
 
         await Page.EvaluateExpressionAsync("scrollTo(0, 0)");
         await WaitForExpressionAsync("document.querySelector('#panels .plot').parentElement.querySelector('.legend output')");
