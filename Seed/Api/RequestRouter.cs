@@ -37,6 +37,9 @@ internal sealed record RequestRouterDependencies(
 
     public Func<AssignedNames> GetNodeNames { get; init; } = () => AssignedNames.Empty;
 
+    /// <summary>The actor that prepares the history for charts, or null if there is no cache.</summary>
+    public Props? LastHourLoader { get; init; }
+
     public IActorRef? RetiredNodeResolver => RetiredNodes is null ? null : Membership;
 }
 
@@ -104,6 +107,11 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         var retired = dependencies.RetiredNodes;
         var historyQueries = Context.ActorOf(
             Props.Create(() => new HistoryQueryHandler(membership, checks, dependencies.Alerts, history, retired, seed, clock)), "past");
+        if (dependencies.LastHourLoader is { } loader)
+        {
+            Context.ActorOf(loader, "last-hour");
+        }
+
         RouteByNode<HistoryOpen>(o => o.Query?.Node ?? "", (o, id) => (o.Query ??= new HistoryQuery()).Node = id, historyQueries);
         Receive<CancelQueries>(historyQueries.Forward);
         var changesReader = new ChangesReader(history, dependencies.Fleet, nodes, membership, dependencies.Alerts, clock)

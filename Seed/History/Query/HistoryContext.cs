@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.History.LastHour;
+
 namespace ClusterMonitor.Seed.History.Query;
 
 /// <summary>A range of consecutive blocks in a node's journal, and the time range of their samples.</summary>
@@ -29,12 +31,42 @@ internal sealed record HistoryContext(
     /// <summary>The samples that are neither stored nor in the tail, or null if there are none.</summary>
     public HistoryGap? Gap { get; init; }
 
+    /// <summary>The cache for recent samples. It is set only if the context has all journal runs.</summary>
+    public LastHourCache? LastHour { get; init; }
+
+    /// <summary>The sequence number of the last event of the journal runs, or 0 if there are none.</summary>
+    public long SequenceNr => JournalRuns is [.., var last] ? last.Range.To : 0;
+
+    /// <summary>The time of the earliest sample that is not stored yet, or <see cref="long.MaxValue"/> if there is none.</summary>
+    public long FirstLiveMs => Tail.Select(e => e.TimeMs).Append(Gap?.FirstMs ?? long.MaxValue).Min();
+
     public string PersistenceId => GetPersistenceId(NodeId);
 
     public static string GetPersistenceId(string nodeId) => "node-" + nodeId;
 
     /// <summary>Returns the schema in which readers see a live sample.</summary>
     public MetricSchema GetUnion(MetricSchema schema) => Schemas.Locate(schema.Hash)?.Chain.Union ?? schema;
+
+    /// <summary>
+    /// Returns the time of the earliest sample that may have been stored after a journal event. All samples pass through the journal, so
+    /// this also detects late blocks, whichever seed stored them. The context must have all journal runs.
+    /// </summary>
+    public long GetFirstChangeMs(long sequenceNr)
+    {
+        if (SequenceNr < sequenceNr || (JournalRuns.Count > 0 && JournalRuns[0].Range.From > sequenceNr + 1))
+        {
+            // The node was removed, or newer blocks are already archived.
+            return 0;
+        }
+
+        var firstMs = long.MaxValue;
+        for (var i = JournalRuns.Count - 1; i >= 0 && JournalRuns[i].Range.To > sequenceNr; i--)
+        {
+            firstMs = Math.Min(firstMs, JournalRuns[i].FirstTimestampMs);
+        }
+
+        return firstMs;
+    }
 
     /// <summary>Returns the journal sequence ranges that may contain blocks for the specified time range.</summary>
     public IReadOnlyList<SequenceRange> GetSequenceRanges(long fromMs, long toMs)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using ClusterMonitor.Seed.History.LastHour;
 
 namespace ClusterMonitor.Seed.History.Query;
 
@@ -25,11 +26,13 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
     /// <summary>Creates a function that reads any of the specified nodes from the session.</summary>
     private delegate Func<HistoryContext, Action<string>, T?> NodeReaderFactory<T>(IHistorySession session, HistoryContext[] nodes);
 
+    public LastHourCache? LastHour { get; init; }
+
     /// <inheritdoc/>
     public async IAsyncEnumerable<HistoryResponse> ReadAsync(
         HistoryQuery query, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var context = await GetContextAsync(new GetHistoryContext(query.Node, query.FromMs, query.ToMs), cancellationToken)
+        var context = await GetContextAsync(new GetHistoryContext(query.Node, long.MinValue, long.MaxValue), cancellationToken)
             .ConfigureAwait(false);
         await foreach (var chunk in _reader.StreamAsync(query, context, nodes, cancellationToken).ConfigureAwait(false))
         {
@@ -146,6 +149,8 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
     private async Task<HistoryContext> GetContextAsync(GetHistoryContext request, CancellationToken cancellationToken) =>
         await nodes.Ask<object>(request, RequestTimeout, cancellationToken).ConfigureAwait(false) switch
         {
+            // The cache needs all journal runs to detect late blocks.
+            HistoryContext context when request is { FromMs: long.MinValue, ToMs: long.MaxValue } => context with { LastHour = LastHour },
             HistoryContext context => context,
             QueryRefused refused => throw new QueryRefusedException(refused),
             var other =>

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.History.Archive;
+using ClusterMonitor.Seed.History.LastHour;
 
 namespace ClusterMonitor.Seed.History.Query;
 
@@ -16,9 +17,39 @@ internal sealed class SampleReader(
 {
     private readonly Dictionary<ulong, int[]> _columnsBySchema = [];
     private readonly JournalBlockDecoder _decoder = new(context.Schemas, session);
+    private readonly long _initialCorruptBlockCount = session.CorruptBlockCount;
+    private bool _hasWarned;
+
+    /// <summary>Gets whether unreadable data has been left out.</summary>
+    public bool HasSkippedData => _hasWarned || session.CorruptBlockCount > _initialCorruptBlockCount;
 
     /// <summary>Returns the samples in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>) in chronological order.</summary>
-    public IEnumerable<SampleRun> Read(long fromMs, long toMs, CancellationToken cancellationToken)
+    public IEnumerable<SampleRun> Read(long fromMs, long toMs, CancellationToken cancellationToken) =>
+        context.LastHour is { } cache && !withProcesses
+            ? new LastHourReader(cache, context, this).Read(fromMs, toMs, cancellationToken)
+            : ReadStored(fromMs, toMs, cancellationToken);
+
+    /// <summary>Adds the selected columns to the cache of the context, if it has one.</summary>
+    public void LoadLastHour(CancellationToken cancellationToken)
+    {
+        if (context.LastHour is { } cache)
+        {
+            new LastHourReader(cache, context, this).Load(cancellationToken);
+        }
+    }
+
+    public int[] GetColumns(MetricSchema schema)
+    {
+        if (!_columnsBySchema.TryGetValue(schema.Hash, out var columns))
+        {
+            _columnsBySchema.Add(schema.Hash, columns = selectColumns(schema));
+        }
+
+        return columns;
+    }
+
+    /// <summary>Like <see cref="Read"/>, but without the cache.</summary>
+    public IEnumerable<SampleRun> ReadStored(long fromMs, long toMs, CancellationToken cancellationToken)
     {
         // Skip the existence check for short ranges, where reading the data is just as fast.
         var archivedRange = toMs - fromMs < ArchiveIntervals.HourMs
@@ -75,7 +106,7 @@ internal sealed class SampleReader(
             }
             catch (InvalidDataException e)
             {
-                logWarning($"Skipping unreadable block {stored.Sequence} in {context.PersistenceId}: {e.Message}");
+                Warn($"Skipping unreadable block {stored.Sequence} in {context.PersistenceId}: {e.Message}");
             }
         }
 
@@ -130,7 +161,7 @@ internal sealed class SampleReader(
                 }
                 else
                 {
-                    logWarning($"Skipping archived samples of node {context.NodeId}: schema {run.SchemaHash:x16} not found");
+                    Warn($"Skipping archived samples of node {context.NodeId}: schema {run.SchemaHash:x16} not found");
                 }
             }
         }
@@ -138,7 +169,7 @@ internal sealed class SampleReader(
         {
             var formattedHour = DateTimeOffset.FromUnixTimeMilliseconds(hour)
                 .ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
-            logWarning($"Skipping unreadable archived hour {formattedHour} for node {context.NodeId}: {e.Message}");
+            Warn($"Skipping unreadable archived hour {formattedHour} for node {context.NodeId}: {e.Message}");
         }
 
         return runs;
@@ -153,13 +184,9 @@ internal sealed class SampleReader(
 
     private MetricSchema? FindSchema(ulong hash) => context.Schemas.FindUnion(hash) ?? session.FindSchema(hash);
 
-    private int[] GetColumns(MetricSchema schema)
+    private void Warn(string text)
     {
-        if (!_columnsBySchema.TryGetValue(schema.Hash, out var columns))
-        {
-            _columnsBySchema.Add(schema.Hash, columns = selectColumns(schema));
-        }
-
-        return columns;
+        _hasWarned = true;
+        logWarning(text);
     }
 }

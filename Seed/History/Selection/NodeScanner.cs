@@ -14,8 +14,7 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
 {
     private readonly HistoryContext _context = node.Context;
     private readonly IHistorySession _session = node.Session;
-    private readonly long _firstLiveMs =
-        node.Context.Tail.Select(e => e.TimeMs).Append(node.Context.Gap?.FirstMs ?? long.MaxValue).Min();
+    private readonly long _firstLiveMs = node.Context.FirstLiveMs;
 
     /// <summary>Gets whether a scan skipped data that is unreadable or not stored yet.</summary>
     public bool IsIncomplete { get; private set; }
@@ -61,7 +60,7 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
             {
                 var validToMs = LimitToUnchanged(scan, ArchiveIntervals.Floor(toMs, scan.BucketMs), _firstLiveMs);
                 var scanToMs = _firstLiveMs > scan.ToMs + lookaheadMs ? scan.ToMs : (long?)null;
-                cache!.Set(key, new CachedScan(scan.FromMs, validToMs, scanToMs, CachedScan.GetSequenceNr(_context), series));
+                cache!.Set(key, new CachedScan(scan.FromMs, validToMs, scanToMs, _context.SequenceNr, series));
             }
         }
 
@@ -121,7 +120,7 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
         ScannedSeries[] prefixes = [];
         if (cached is not null && cached.FromMs <= fromMs)
         {
-            var changedMs = Math.Min(cached.GetFirstChangeMs(_context), _firstLiveMs);
+            var changedMs = Math.Min(_context.GetFirstChangeMs(cached.SequenceNr), _firstLiveMs);
             var validToMs = LimitToUnchanged(scan, cached.ValidToMs, changedMs);
             var lastMs = scan.ToMs + lookaheadMs;
             var isSameScan = cached.ScanToMs == scan.ToMs && changedMs > lastMs;
@@ -133,7 +132,7 @@ internal sealed class NodeScanner(NodeHistoryReader node, SeriesTarget target, S
                 {
                     ValidToMs = validToMs,
                     ScanToMs = changedMs > cached.ScanToMs + lookaheadMs ? cached.ScanToMs : null,
-                    SequenceNr = CachedScan.GetSequenceNr(_context),
+                    SequenceNr = _context.SequenceNr,
                 });
                 return null;
             }

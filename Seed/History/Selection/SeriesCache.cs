@@ -1,7 +1,6 @@
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using ClusterMonitor.Seed.History.Mapping;
-using ClusterMonitor.Seed.History.Query;
 using ClusterMonitor.Seed.PromQL;
 
 namespace ClusterMonitor.Seed.History.Selection;
@@ -10,33 +9,7 @@ namespace ClusterMonitor.Seed.History.Selection;
 /// <param name="ValidToMs">The end of the last bucket that is complete and contains only stored samples.</param>
 /// <param name="ScanToMs">The end of the scan if it contains only stored samples, or null otherwise.</param>
 /// <param name="SequenceNr">The last journal sequence number at the time of the scan.</param>
-internal sealed record CachedScan(long FromMs, long ValidToMs, long? ScanToMs, long SequenceNr, ScannedSeries[] Series)
-{
-    public static long GetSequenceNr(HistoryContext context) => context.JournalRuns is [.., var last] ? last.Range.To : 0;
-
-    /// <summary>
-    /// Returns the time of the earliest sample that may have been stored since the scan. All samples pass through the journal, so this
-    /// also detects late blocks, whichever seed stored them.
-    /// </summary>
-    /// <param name="context">A context with all journal runs.</param>
-    public long GetFirstChangeMs(HistoryContext context)
-    {
-        var runs = context.JournalRuns;
-        if (GetSequenceNr(context) < SequenceNr || (runs.Count > 0 && runs[0].Range.From > SequenceNr + 1))
-        {
-            // The node was removed, or newer blocks are already archived.
-            return 0;
-        }
-
-        var firstMs = long.MaxValue;
-        for (var i = runs.Count - 1; i >= 0 && runs[i].Range.To > SequenceNr; i--)
-        {
-            firstMs = Math.Min(firstMs, runs[i].FirstTimestampMs);
-        }
-
-        return firstMs;
-    }
-}
+internal sealed record CachedScan(long FromMs, long ValidToMs, long? ScanToMs, long SequenceNr, ScannedSeries[] Series);
 
 /// <summary>Keeps recently used scans, so that a repeated query reads only the newest blocks. Instances are thread-safe.</summary>
 internal sealed class SeriesCache(Func<long> getMaxBytes, TimeProvider time)

@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerting.Outputs;
 using ClusterMonitor.Seed.Clustering.Sharding;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Fleet.Membership;
+using ClusterMonitor.Seed.History.LastHour;
 using ClusterMonitor.Seed.History.Query;
 using ClusterMonitor.Seed.Storage;
 
@@ -32,6 +33,9 @@ internal sealed record MonitoringContext
 
     /// <summary>The history of all nodes, or null in the simulation, which cannot run queries on background threads.</summary>
     public required INodeHistory? History { get; init; }
+
+    /// <summary>The cache that <see cref="History"/> uses, or null if it has none.</summary>
+    public LastHourCache? LastHour { get; init; }
 
     public required IPeerActivityProvider PeerActivity { get; init; }
 

@@ -21,6 +21,7 @@ using ClusterMonitor.Seed.Fleet.Nodes;
 using ClusterMonitor.Seed.Fleet.Projection;
 using ClusterMonitor.Seed.Fleet.Retirement;
 using ClusterMonitor.Seed.History;
+using ClusterMonitor.Seed.History.LastHour;
 using ClusterMonitor.Seed.History.Query;
 using ClusterMonitor.Seed.Storage.Journal;
 using ClusterMonitor.Seed.Web;
@@ -309,9 +310,23 @@ internal static class MonitoringServiceCollectionExtensions
                 RetiredNodes = provider.GetRequiredService<RetiredNodeStore>(),
                 StoredEvents = provider.GetService<NodeEventReader>(),
                 GetNodeNames = () => AssignedNames.From(provider.GetRequiredService<ConfigStore>().Current),
+                LastHourLoader = context.LastHour is { } cache ? CreateLastHourLoader(provider, cache, context, options.Time) : null,
             };
             return Props.Create(() => new RequestRouter(dependencies));
         });
+
+    private static Props CreateLastHourLoader(IServiceProvider provider, LastHourCache cache, MonitoringContext context, TimeProvider time)
+    {
+        var config = provider.GetRequiredService<ConfigStore>();
+        var dependencies = new LastHourLoader.Dependencies(
+            cache,
+            provider.GetRequiredService<INodeHistory>(),
+            provider.GetActor(SeedPaths.Membership),
+            () => config.Current.GetAll(BoardFormat.Kind).Values.Select(board => board.Body!),
+            context.Problems.CreateLoop("chart preparation"),
+            time);
+        return Props.Create(() => new LastHourLoader(dependencies));
+    }
 
     private static IServiceCollection AddOutputs(this IServiceCollection services) => services
         .AddScoped(_ => new OutputStateCache())

@@ -5,6 +5,7 @@ using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Fleet.Membership;
 using ClusterMonitor.Seed.Fleet.Projection;
 using ClusterMonitor.Seed.History.Archive;
+using ClusterMonitor.Seed.History.LastHour;
 using ClusterMonitor.Seed.History.Query;
 using ClusterMonitor.Seed.Host.Supervision;
 using ClusterMonitor.Seed.Storage.Journal;
@@ -106,7 +107,10 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         var singleton = new SingletonDependencies(supervisor, region, links);
         var database = _services.GetRequiredService<SqlHistoryStore>();
         var logger = _services.GetLogger<NodeHistory>();
-        var history = new NodeHistory(supervisor.ActorSelection(SeedPaths.Nodes), database, text => logger.LogWarning("{Text}", text));
+        var history = new NodeHistory(supervisor.ActorSelection(SeedPaths.Nodes), database, text => logger.LogWarning("{Text}", text))
+        {
+            LastHour = new LastHourCache(),
+        };
         return new MonitoringScope(_services, new MonitoringContext
         {
             Identity = identity with { Incarnation = _options.CreateIncarnation() },
@@ -119,6 +123,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
             StartTopologyActors = scope => StartCoordinator(scope, singleton.LinkTracker),
             IsLeader = () => !_health.Failed.IsCompleted && !SeedLease.MayBeReplaced(system),
             History = new ShardedHistory(history, system),
+            LastHour = history.LastHour,
             PeerActivity = singleton.LinkTracker,
             DownAgent = singleton.MarkAgentDown,
             ClusterListenerProps = Props.Create(() => new MemberListener(Cluster.Get(system))),

@@ -9,6 +9,7 @@ using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Fleet.Membership;
 using ClusterMonitor.Seed.History.Archive;
+using ClusterMonitor.Seed.History.LastHour;
 using ClusterMonitor.Seed.History.Query;
 using ClusterMonitor.Seed.Host.Backup;
 using ClusterMonitor.Seed.Host.Supervision;
@@ -172,6 +173,7 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
     private MonitoringScope CreateScope(IActorContext supervisor, SeedIdentity identity, SqlHistoryStore history, IActorRef audit)
     {
         var system = supervisor.System;
+        var lastHour = new LastHourCache();
         return new MonitoringScope(services, new MonitoringContext
         {
             Identity = identity with { Incarnation = options.CreateIncarnation() },
@@ -181,7 +183,11 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
             Supervisor = supervisor,
             StartTopologyActors = scope => StartPeers(scope, audit),
             IsLeader = () => Leadership.IsLeader,
-            History = new NodeHistory(supervisor.ActorSelection(SeedPaths.Nodes), history, text => logger.LogWarning("{Text}", text)),
+            History = new NodeHistory(supervisor.ActorSelection(SeedPaths.Nodes), history, text => logger.LogWarning("{Text}", text))
+            {
+                LastHour = lastHour,
+            },
+            LastHour = lastHour,
             PeerActivity = new LinkActivityProvider(system),
             DownAgent = agent => AgentClusterManager.Get(system).TryMarkDown(agent),
             ClusterListenerProps = Props.Create(() => new ClusterListener(options.Time)),

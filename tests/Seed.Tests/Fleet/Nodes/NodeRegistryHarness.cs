@@ -101,9 +101,9 @@ internal sealed class NodeRegistryHarness : IDisposable
         new() { NodeId = id, Name = "web-1", Incarnation = incarnation };
 
     /// <summary>Sends a hello, admits it on behalf of membership, and returns the aggregate that responds.</summary>
-    public IActorRef ConnectAgent()
+    public IActorRef ConnectAgent(ulong incarnation = 7)
     {
-        Registry.Tell(CreateHello(), Agent.Ref);
+        Registry.Tell(CreateHello(incarnation), Agent.Ref);
         var admission = Membership.FishForMessage<AdmitAgent>(_ => true, WaitTimeout);
         Registry.Tell(new AgentAdmitted(admission.Hello, admission.Agent), Membership.Ref);
         LastHelloResponse = Agent.FishForMessage<HelloAccepted>(_ => true, WaitTimeout);
