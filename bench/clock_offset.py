@@ -1,4 +1,4 @@
-"""Sets the wall clock of child processes to a chosen time of the hour. Requires gcc."""
+"""Sets the wall clock of child processes to a chosen time. Requires gcc."""
 
 import os
 import subprocess
@@ -8,13 +8,20 @@ from pathlib import Path
 HOUR = 3600
 
 
+def find_last_time(second_of_hour: int) -> int:
+    """Return the Unix time at which the clock last showed that second of an hour."""
+    now = int(time.time())
+    return now - (now - second_of_hour) % HOUR
+
+
 class OffsetClock:
     """The wall clock of all processes that are started from now on. The clock of this process does not change."""
 
-    def __init__(self, directory: str, second_of_hour: int) -> None:
-        """Set the clock back by less than an hour. The library that does so is built in the directory."""
-        self.offset = -((int(time.time()) - second_of_hour) % HOUR)
-        source, library = Path(__file__).with_suffix(".c"), os.path.join(directory, "clock_offset.so")
+    def __init__(self, directory: str, unix_time: int) -> None:
+        """Set the clock. The library that does so is built in the directory."""
+        self.offset = unix_time - int(time.time())
+        source, library = Path(__file__).with_suffix(".c"), os.path.join(directory, f"clock_offset{self.offset}.so")
+        os.environ.pop("LD_PRELOAD", None)
         subprocess.run(["gcc", "-O2", "-shared", "-fPIC", f"-DOFFSET_SECONDS={self.offset}", "-o", library, source], check=True)
         os.environ["LD_PRELOAD"] = library
 

@@ -36,7 +36,7 @@ from typing import Any
 
 import dashboard
 from boards import BENCHMARKS, PANELS, option, path_option, save_board
-from clock_offset import HOUR, OffsetClock
+from clock_offset import HOUR, OffsetClock, find_last_time
 from cluster import BUILT, Cluster, percentile, publish
 from kills import VICTIM_PREFIX, Killer, Victim
 from rival_queries import Server, start_seed
@@ -80,7 +80,7 @@ class Run:
         """Start the seed and the agents."""
         self.cluster = cluster
         self.nodes = nodes
-        self.clock = OffsetClock(cluster.dir, COMPACTION_DELAY_SECONDS - compact_in_seconds)
+        self.clock = OffsetClock(cluster.dir, find_last_time(COMPACTION_DELAY_SECONDS - compact_in_seconds))
         self.compacted_hour_start = round((self.clock.now() + compact_in_seconds - COMPACTION_DELAY_SECONDS) / HOUR - 1) * HOUR
         self.meter = UsageMeter(cluster.dir)
         self.database = os.path.join(cluster.data, "seed", "journal.db")

@@ -44,6 +44,9 @@ internal sealed record LoadOptions(
     /// <summary>The number of seconds of unsent samples in each agent's outbox at startup.</summary>
     public int BacklogSeconds { get; init; }
 
+    /// <summary>Gets the block length of the backlog of light agents.</summary>
+    public int BacklogBlockSeconds { get; init; }
+
     public bool LogsAgents { get; init; }
 
     /// <summary>The recording that provides the backlog and its start in Unix seconds, or null for synthetic values.</summary>

@@ -37,6 +37,7 @@ var samples = new Option<string?>("--samples")
 };
 command.Add(samples);
 var backlog = command.Add("--backlog", "S", "Initial backlog of unsent samples per agent, in seconds", 0);
+var backlogBlock = command.Add("--backlog-block", "S", "Block length of the backlog of light agents", BlockLength.MaxSeconds);
 var recording = new Option<string?>("--recording") { HelpName = "FILE", Description = "Take the backlog from bench/record-node.py output" };
 command.Add(recording);
 var recordingStart = command.Add("--recording-start", "S", "Unix time of the first sample of the recorded backlog", 0);
@@ -73,6 +74,7 @@ runner.Root.SetHandler(async run =>
         HasHostHealth = run.Arguments.GetValue(hostHealth),
         HasPrograms = run.Arguments.GetValue(programs),
         BacklogSeconds = run.Arguments.GetValue(backlog),
+        BacklogBlockSeconds = run.Arguments.GetValue(backlogBlock),
         Recording = run.Arguments.GetValue(recording) is { } file
             ? (SeriesSource.Load(file), run.Arguments.GetValue(recordingStart))
             : null,

@@ -84,7 +84,7 @@ internal sealed class LightFleet(LoadOptions options, TimeProvider time)
         return JsonSerializer.Serialize(record with { Agents = [] }, JsonOptions);
     }
 
-    /// <summary>Takes the samples of all past seconds in blocks of the maximum length, and returns the next second.</summary>
+    /// <summary>Takes the samples of all past seconds, and returns the next second.</summary>
     private long FillBacklog()
     {
         var second = _firstSecond;
@@ -92,7 +92,7 @@ internal sealed class LightFleet(LoadOptions options, TimeProvider time)
         {
             foreach (var feed in _feeds)
             {
-                feed.Advance(second, BlockLength.MaxSeconds);
+                feed.Advance(second, options.BacklogBlockSeconds);
             }
         }
 
