@@ -177,9 +177,10 @@ internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerie
         var oncePerName = request is { Operation: PromQLOperation.Metadata or PromQLOperation.Catalog }
             or { Operation: PromQLOperation.LabelValues, Label: LabelSet.NameLabel };
         var selectors = request.Selectors.Select(PromQLQuery.ParseSelector).ToList();
-        if (selectors.Count == 0 && request is { Operation: PromQLOperation.LabelValues, Label: SeriesNames.NodeLabel })
+        if (selectors.Count == 0
+            && request is { Operation: PromQLOperation.LabelValues, Label: SeriesNames.NodeLabel or SeriesNames.InstanceLabel })
         {
-            // Every schema has this series, and all series of a node have the same node label.
+            // Each node and each replica of an application has this series.
             selectors.Add(PromQLQuery.ParseSelector(SeriesNames.Up));
         }
 

@@ -58,6 +58,13 @@ internal sealed class SeriesMap
 
     public static SeriesMap ForSchema(MetricSchema schema) => SharedCache.Get(schema);
 
+    /// <summary>Creates a map for a schema that is used only once.</summary>
+    public static SeriesMap CreateUnshared(MetricSchema schema) => new(schema, SharedCache);
+
+    /// <summary>Returns the only metric name that the matchers allow, or null if they allow several.</summary>
+    public static string? FindMetricName(ImmutableArray<LabelMatcher> matchers) =>
+        matchers.FirstOrDefault(m => m is { Name: LabelSet.NameLabel, Operator: MatchOperator.Equal })?.Value;
+
     /// <summary>Returns the series of a metric or alias. Their labels are distinct.</summary>
     public IReadOnlyList<MappedSeries> Find(string name)
     {
@@ -81,31 +88,27 @@ internal sealed class SeriesMap
     /// <summary>Returns the series of a node that satisfy all matchers.</summary>
     /// <param name="includeAliases">Whether to include aliases even if the matchers do not name them.</param>
     public IEnumerable<MappedSeries> Select(ImmutableArray<LabelMatcher> matchers, SeriesTarget target, bool includeAliases = false) =>
-        Select(matchers, target, includeAliases, Find);
+        SelectNames(matchers, includeAliases).SelectMany(Find).Where(series => target.Matches(series, matchers));
 
     /// <summary>
-    /// Like <c>Select</c>, but caches the series only if the matchers name one metric. All series of a node take about as much memory as
+    /// Creates the series of the metrics that the matchers allow, without caching them. All series of a node take about as much memory as
     /// the rest of its state.
     /// </summary>
     /// <param name="isKnown">Returns true for a metric name that may be skipped.</param>
-    public IEnumerable<MappedSeries> List(
-        ImmutableArray<LabelMatcher> matchers, SeriesTarget target, bool includeAliases, Func<string, bool> isKnown) =>
-        Select(matchers, target, includeAliases, name => isKnown(name) ? [] : _seriesByName.GetValueOrDefault(name) ?? CreateSeries(name));
+    public IEnumerable<MappedSeries> List(ImmutableArray<LabelMatcher> matchers, bool includeAliases, Func<string, bool> isKnown) =>
+        SelectNames(matchers, includeAliases).Where(name => !isKnown(name)).SelectMany(CreateSeries);
 
-    private IEnumerable<MappedSeries> Select(
-        ImmutableArray<LabelMatcher> matchers, SeriesTarget target, bool includeAliases, Func<string, IEnumerable<MappedSeries>> find)
+    private IEnumerable<string> SelectNames(ImmutableArray<LabelMatcher> matchers, bool includeAliases)
     {
-        if (matchers.FirstOrDefault(m => m is { Name: LabelSet.NameLabel, Operator: MatchOperator.Equal }) is { } name)
+        if (FindMetricName(matchers) is { } name)
         {
-            return Find(name.Value).Where(series => target.Matches(series, matchers));
+            return [name];
         }
 
         var nameMatchers = matchers.RemoveAll(m => m.Name != LabelSet.NameLabel);
         includeAliases |= nameMatchers.Any(m => m.Operator == MatchOperator.Regex && m.Value.Contains("node_", StringComparison.Ordinal));
         return (includeAliases ? Names.Union(NodeExporterAliases.Names, StringComparer.Ordinal) : Names)
-            .Where(candidate => nameMatchers.All(m => m.Matches(candidate)))
-            .SelectMany(find)
-            .Where(series => target.Matches(series, matchers));
+            .Where(candidate => nameMatchers.All(m => m.Matches(candidate)));
     }
 
     /// <summary>The labeled columns of a histogram replace its sums, which would otherwise be counted twice.</summary>

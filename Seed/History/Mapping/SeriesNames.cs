@@ -52,6 +52,12 @@ internal static class SeriesNames
         return LabelSet.Create(labels);
     }
 
-    private static string Sanitize(string name, bool allowColon) => string.Concat(name.Select(
-        (c, i) => char.IsAsciiLetter(c) || (char.IsAsciiDigit(c) && i > 0) || (c == ':' && allowColon) ? c : '_'));
+    private static string Sanitize(string name, bool allowColon) => string.Create(name.Length, (name, allowColon), static (result, state) =>
+    {
+        for (var i = 0; i < result.Length; i++)
+        {
+            var c = state.name[i];
+            result[i] = char.IsAsciiLetter(c) || (char.IsAsciiDigit(c) && i > 0) || (c == ':' && state.allowColon) ? c : '_';
+        }
+    });
 }

@@ -67,7 +67,7 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
 
     /// <summary>Lists the series in the schemas of the matching nodes, whether or not they have samples in the range.</summary>
     /// <param name="selectors">The series must match at least one selector. Empty selects all series.</param>
-    /// <param name="visit">Called for each series at least once, and from one thread at a time.</param>
+    /// <param name="visit">Called for each series at least once, and from one thread at a time. It must not evaluate the series.</param>
     /// <param name="namesOnly">Whether series that differ only in their label values may be skipped.</param>
     /// <param name="oncePerName">Whether one series of each metric is enough.</param>
     /// <exception cref="QueryRefusedException">The database is unavailable.</exception>
@@ -88,17 +88,17 @@ internal sealed class HistoryQuerier(INodeHistory history, IReadOnlyList<SeriesT
         LoadRetiredTargets(fromMs, long.MaxValue);
         var gate = new Lock();
         var knownNames = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
+        var lister = new SeriesLister(selectors, includeAliases, knownNames.ContainsKey);
         await ReadAsync(FindTargets(selectors), ListNode, context).ConfigureAwait(false);
 
         SeriesTarget ListNode(NodeHistoryReader node, SeriesTarget target)
         {
             var schemas = namesOnly && scope is null ? node.GetSchemasByNames(fromMs) : node.GetSchemas(fromMs, long.MaxValue);
             var matcher = new ScopeMatcher(scope);
-            foreach (var map in schemas.Select(SeriesMap.ForSchema))
+            foreach (var schema in schemas)
             {
                 context.CancellationToken.ThrowIfCancellationRequested();
-                var matches = selectors.SelectMany(matchers => map.List(matchers, target, includeAliases, knownNames.ContainsKey))
-                    .Where(s => s.IsIn(matcher)).ToList();
+                var matches = lister.List(schema, target).FindAll(s => s.IsIn(matcher));
                 lock (gate)
                 {
                     foreach (var series in matches)

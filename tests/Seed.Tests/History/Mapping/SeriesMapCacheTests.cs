@@ -23,7 +23,7 @@ public sealed class SeriesMapCacheTests
         Assert.NotSame(first.Single(series => series.Name == Load), second.Single(series => series.Name == Load));
         Assert.Same(selected.Single(series => series.Name == Load), Assert.Single(map.Find(Load)));
 
-        List<MappedSeries> List() => [.. map.List([], Target, includeAliases: true, isKnown: _ => false)];
+        List<MappedSeries> List() => [.. map.List([], includeAliases: true, isKnown: _ => false)];
     }
 
     [Fact]
@@ -31,7 +31,7 @@ public sealed class SeriesMapCacheTests
     {
         var map = SeriesMap.ForSchema(NodeTestData.Schema);
 
-        Assert.Equal(Load, Assert.Single(map.List([], Target, includeAliases: true, isKnown: name => name != Load)).Name);
+        Assert.Equal(Load, Assert.Single(map.List([], includeAliases: true, isKnown: name => name != Load)).Name);
     }
 
     [Fact]
