@@ -25,6 +25,9 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
     /// </summary>
     private const double ToleranceBytes = 1e6;
 
+    /// <summary>Returns the time from which samples do not affect the usage of a range.</summary>
+    public static long GetReadEndMs(long toMs) => ArchiveIntervals.Floor(toMs + ArchiveIntervals.HourMs - 1, ArchiveIntervals.HourMs);
+
     /// <summary>Calculates the disk usage and network traffic of a node from its hourly rollups.</summary>
     public static NodeUsage FromHistory(NodeHistoryReader history, long fromMs, long toMs, CancellationToken cancellationToken)
     {
@@ -40,7 +43,7 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
 
         // Read one extra hour before the range to get the baseline for counters.
         var alignedFromMs = ArchiveIntervals.Floor(fromMs, ArchiveIntervals.HourMs);
-        var alignedToMs = ArchiveIntervals.Floor(toMs + ArchiveIntervals.HourMs - 1, ArchiveIntervals.HourMs);
+        var alignedToMs = GetReadEndMs(toMs);
         var series = metrics.ConvertAll(
             c => new SeriesSelection(CreateColumnSelector(GetSeriesKey(c)), c) { IncludeLastValue = true });
         var points = history.Read(series, alignedFromMs - ArchiveIntervals.HourMs, alignedToMs, ArchiveIntervals.HourMs, cancellationToken);

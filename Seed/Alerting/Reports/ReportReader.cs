@@ -20,6 +20,8 @@ internal sealed class ReportReader(ReportSources sources)
 
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(20);
 
+    private readonly NodeUsageCache _usage = new(sources.History);
+
     /// <exception cref="QueryRefusedException">The period has not started or the data is unavailable.</exception>
     public async Task<ReportResponse> ReadAsync(ReportPeriod period, ImmutableArray<TrafficQuota> quotas, ScopeMatcher scope)
     {
@@ -42,9 +44,8 @@ internal sealed class ReportReader(ReportSources sources)
             sources.Alerts, new AlertsQuery { FromMs = 0, ToMs = nowMs + 1, Limit = int.MaxValue }).ConfigureAwait(false);
         var activeNodes = nodes.Timelines.Where(l => l.Spans.Count > 0).ToList();
         var measuredIds = activeNodes.Where(l => !l.IsRemoved).Select(l => l.Id).ToList();
-        var usage = await sources.History
-            .ReadManyAsync(measuredIds, fromMs, toMs, history => NodeUsage.FromHistory(history, fromMs, toMs, default))
-            .ConfigureAwait(false);
+        var isOngoing = toMs < period.ToMs;
+        var usage = await _usage.ReadAsync(measuredIds, fromMs, toMs, isOngoing).ConfigureAwait(false);
 
         var dayBoundaries = GetDayBoundaries(period, toMs);
         var report = new ReportResponse
@@ -53,7 +54,7 @@ internal sealed class ReportReader(ReportSources sources)
             Zone = period.Zone.Id,
             FromMs = fromMs,
             ToMs = toMs,
-            IsOngoing = toMs < period.ToMs,
+            IsOngoing = isOngoing,
             NodesWithoutHistory = measuredIds.Count - usage.Count,
         };
         var outages = new List<ReportedOutage>();
@@ -160,11 +161,7 @@ internal sealed class ReportReader(ReportSources sources)
             node.SentBytes = nodeUsage.SentBytes;
             node.CountedBytes = (quota is { CountsReceived: false } ? 0 : nodeUsage.ReceivedBytes)
                 + (quota is { CountsSent: false } ? 0 : nodeUsage.SentBytes);
-            foreach (var disk in nodeUsage.Disks)
-            {
-                disk.Node = node.Name;
-                disks.Add(disk);
-            }
+            disks.AddRange(nodeUsage.Disks.Select(disk => new ReportedDisk(disk) { Node = node.Name }));
         }
 
         report.Disks.Add(disks.OrderBy(d => d.FullMs == 0 ? long.MaxValue : d.FullMs).ThenByDescending(d => d.Used));
