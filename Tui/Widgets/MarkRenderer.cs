@@ -8,7 +8,7 @@ internal static class MarkRenderer
     private const int MinPlotWidth = 4;
 
     /// <summary>A mark with less room than this shares a label with the previous one.</summary>
-    private const int MinLabelWidth = 12;
+    private const int MinLabelWidth = 8;
 
     /// <summary>The previous mark and the spaces around a label.</summary>
     private const int LabelMargin = 3;

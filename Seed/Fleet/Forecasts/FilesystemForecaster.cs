@@ -30,6 +30,9 @@ internal static class FilesystemForecaster
     /// <summary>Shorter growth can be noise, so it counts only if the trend of the window confirms it.</summary>
     private const long MinUnconfirmedGrowthMs = 30 * ArchiveIntervals.MinuteMs;
 
+    /// <summary>How far growth is extrapolated, relative to its duration. A build or an upgrade says nothing about the next day.</summary>
+    private const int MaxExtrapolationFactor = 20;
+
     /// <summary>Fewer daily peaks often rise by chance.</summary>
     private const long MinDailyGrowthMs = 5 * DayMs;
 
@@ -75,7 +78,7 @@ internal static class FilesystemForecaster
         ];
     }
 
-    /// <summary>Returns null if there is too little history.</summary>
+    /// <summary>Returns null if the history or the growth is too short to tell.</summary>
     /// <param name="hours">The utilization from 0 to 1 before the window, in time order.</param>
     /// <param name="window">The utilization in the window, in time order.</param>
     public static FilesystemTrend? Estimate(string mountpoint, IReadOnlyList<HistoryPoint> hours, IReadOnlyList<HistoryPoint> window)
@@ -93,11 +96,16 @@ internal static class FilesystemForecaster
 
         List<HistoryPoint> history = [.. hours, .. window];
         var nowMs = window[^1].TimeMs;
+        var isTooEarly = false;
         if (FindRecentGrowth(hours, window) is { } recent
             && EstimateSecondsToFull(window, recent, seconds) is var refined and < TrendEstimator.HorizonSeconds
             && (seconds == 0 || !UsageCycles.Explain(history, recent)))
         {
-            return CreateTrend(refined, recent);
+            isTooEarly = refined * 1000 > MaxExtrapolationFactor * recent.DurationMs;
+            if (!isTooEarly)
+            {
+                return CreateTrend(refined, recent);
+            }
         }
 
         if (seconds == 0)
@@ -111,7 +119,7 @@ internal static class FilesystemForecaster
             return CreateTrend(remaining, daily);
         }
 
-        return new FilesystemTrend(mountpoint, FullMs: 0);
+        return isTooEarly ? null : new FilesystemTrend(mountpoint, FullMs: 0);
 
         FilesystemTrend CreateTrend(double secondsToFull, Growth growth) => new(mountpoint, nowMs + (long)(secondsToFull * 1000))
         {

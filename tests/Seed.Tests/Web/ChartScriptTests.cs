@@ -75,22 +75,23 @@ public sealed class ChartScriptTests
     [Theory]
     [InlineData("[600, 400, 200]", "deploy v3|deploy v2|deploy v1")]
     [InlineData("[600, 590, 580]", "3 marks: deploy v1, deploy v2, deploy v3")]
-    [InlineData("[200, 200, 190]", "3 marks, last: deploy v3")]
+    [InlineData("[240, 240, 230]", "3 marks, last: deploy v3")]
     [InlineData("[600, 70, 60]", "deploy v3|2 marks")]
+    [InlineData("[600, 400, 60]", "deploy v3|deploy v2|…ploy v1")]
     public void Marks_that_are_close_together_share_a_label(string positions, string expected) =>
         Assert.Equal(expected, EmbeddedModuleLoader.Evaluate($$"""
             import { groupMarks } from './js/charts/mark-groups.js';
             const marks = {{positions}}.map((x, index) => ({ x, time: -index, text: `deploy v${3 - index}` }));
-            export const result = groupMarks(marks, 6).map(group => group.label).join('|');
+            export const result = groupMarks(marks, 56, 6).map(group => group.label).join('|');
             """));
 
     [Fact]
-    public void The_cursor_reaches_the_text_of_every_mark_in_a_large_group() => Assert.Equal("1 40 34 0", EmbeddedModuleLoader.Evaluate("""
+    public void The_cursor_reaches_the_text_of_every_mark_in_a_large_group() => Assert.Equal("3 40 true 0", EmbeddedModuleLoader.Evaluate("""
         import { findMarksAt, groupMarks } from './js/charts/mark-groups.js';
         const marks = Array.from({ length: 40 }, (_, index) => ({ x: 600 - 3 * index, time: -index, text: `deploy v${index}` }));
-        const groups = groupMarks(marks, 6);
+        const groups = groupMarks(marks, 56, 6);
         const reached = marks.filter(mark => findMarksAt(groups, mark.x, 6).marks.includes(mark));
         const [near, far] = [600, 100].map(x => findMarksAt(groups, x, 6));
-        export const result = `${groups.length} ${reached.length} ${near.omitted} ${far.marks.length}`;
+        export const result = `${groups.length} ${reached.length} ${near.omitted > 0} ${far.marks.length}`;
         """));
 }

@@ -27,6 +27,7 @@ public sealed class IrregularGrowthTests
         ["weekly log rotation"] = (minute => 0.5 + (0.3 * (minute % Week) / Week), 2 * Week, 3 * Week),
         ["short copy that has ended"] = (minute => 0.4 + GetRamp(minute, start: Day, length: 10, size: 0.4), Day + 15, 8 * Day),
         ["long copy that has ended"] = (minute => 0.4 + GetRamp(minute, start: Day, length: 120, size: 0.4), Day + 160, 8 * Day),
+        ["package upgrade"] = (minute => 0.3 + GetRamp(minute, start: Day, length: 10, size: 0.02), Day, Day + Hour),
         ["two separate copies"] =
             (minute => 0.4 + GetRamp(minute, Day, 2, 0.1) + GetRamp(minute, Day + (2 * Hour), 2, 0.1), Day + 5, 3 * Day),
         ["temporary files"] = (minute => 0.8 + (0.03 * new Random(minute * 7919).NextDouble()), Day, 3 * Day),
@@ -41,7 +42,7 @@ public sealed class IrregularGrowthTests
         ["nightly backups that are kept"] = (minute => 0.2 + (0.04 * (minute / Day)), 8 * Day, 12 * Day, 20 * Day),
         ["daily log rotation on a growing disk"] =
             (minute => 0.3 + (0.02 * minute / Day) + (0.1 * (minute % Day) / Day), 10 * Day, 12 * Day, 30 * Day),
-        ["growth after one manual cleanup"] = (minute => 0.3 + (0.6 * (minute % Day) / Day), Day + Hour, (2 * Day) - 1, 52 * Hour),
+        ["growth after one manual cleanup"] = (minute => 0.3 + (0.6 * (minute % Day) / Day), Day + 90, (2 * Day) - 1, 52 * Hour),
         ["leak beside a nightly dump"] = (
             minute => 0.3 + GetDump(minute, 40, 5, 0.3) + GetRamp(minute, (3 * Day) + (6 * Hour), 14 * Hour, 0.7),
             (3 * Day) + (10 * Hour) + 15,
@@ -59,7 +60,7 @@ public sealed class IrregularGrowthTests
     {
         var (getUsage, from, to) = HealthyShapes[shape];
 
-        var forecasts = Evaluate(getUsage, from, to).Where(result => result.Trend.FullMs > 0).ToList();
+        var forecasts = Evaluate(getUsage, from, to).Where(result => result.FullMs > 0).ToList();
 
         Assert.True(forecasts.Count == 0, $"Forecasts at the minutes {string.Join(' ', forecasts.Select(result => result.Minute))}");
     }
@@ -71,7 +72,7 @@ public sealed class IrregularGrowthTests
         var (getUsage, from, to, full) = FillingShapes[shape];
 
         var errors = Evaluate(getUsage, from, to)
-            .Select(result => (result.Minute, Ratio: (ToMinute(result.Trend.FullMs) - result.Minute) / (double)(full - result.Minute)))
+            .Select(result => (result.Minute, Ratio: (ToMinute(result.FullMs) - result.Minute) / (double)(full - result.Minute)))
             .Where(result => result.Ratio is < 0.5 or > 2)
             .ToList();
 
@@ -85,18 +86,18 @@ public sealed class IrregularGrowthTests
         var results = Evaluate(
             minute => 0.5 + (minute < Start ? GetDump(minute, 40, 5, 0.3) : 0.0075 * (minute - Start)), Start + 50, Start + 60);
 
-        Assert.All(results, result => Assert.InRange(ToMinute(result.Trend.FullMs), Start + 60, Start + 90));
+        Assert.All(results, result => Assert.InRange(ToMinute(result.FullMs), Start + 60, Start + 90));
     }
 
     [Fact]
     public void A_cycle_that_fills_the_file_system_is_forecast() => Assert.All(
         Evaluate(minute => 0.4 + (0.6 * (minute % Day) / Day), (4 * Day) + (3 * Hour), (5 * Day) - Hour),
-        result => Assert.InRange(ToMinute(result.Trend.FullMs), (5 * Day) - Hour, (5 * Day) + Hour));
+        result => Assert.InRange(ToMinute(result.FullMs), (5 * Day) - Hour, (5 * Day) + Hour));
 
     [Fact]
     public void A_cleanup_ends_the_forecast_of_daily_growth() => Assert.All(
         Evaluate(minute => minute < (10 * Day) + Hour ? 0.2 + (0.04 * (minute / Day)) : 0.25, (10 * Day) + Hour + 5, 13 * Day),
-        result => Assert.Equal(0, result.Trend.FullMs));
+        result => Assert.Equal(0, result.FullMs));
 
     private static double GetRamp(int minute, int start, int length, double size) =>
         size * Math.Clamp((minute - start) / (double)length, 0, 1);
@@ -111,7 +112,7 @@ public sealed class IrregularGrowthTests
     private static long ToMinute(long timeMs) => (timeMs - StartMs) / MinuteMs;
 
     /// <summary>Returns about 200 forecasts, from the points that the history would return.</summary>
-    private static List<(int Minute, FilesystemTrend Trend)> Evaluate(Func<int, double> getUsage, int from, int to)
+    private static List<(int Minute, long FullMs)> Evaluate(Func<int, double> getUsage, int from, int to)
     {
         var minutes = Enumerable.Range(0, to + 1).Select(minute => Math.Round(getUsage(minute), 4))
             .Select((usage, minute) => new HistoryPoint(StartMs + (minute * MinuteMs), 1, usage, usage, usage))
@@ -121,11 +122,12 @@ public sealed class IrregularGrowthTests
             .ToArray();
 
         // An odd step reaches different phases of a cycle.
-        List<(int, FilesystemTrend)> results = [];
+        List<(int, long)> results = [];
         for (var minute = from; minute <= to; minute += ((to - from) / 200) | 1)
         {
             var firstHour = Math.Max(0, (minute / Hour) - 6);
-            results.Add((minute, FilesystemForecaster.Estimate("/", hours[..firstHour], minutes[(firstHour * Hour)..(minute + 1)])!));
+            var trend = FilesystemForecaster.Estimate("/", hours[..firstHour], minutes[(firstHour * Hour)..(minute + 1)]);
+            results.Add((minute, trend?.FullMs ?? 0));
         }
 
         return results;

@@ -205,9 +205,9 @@ function renderAnnotations(layout) {
  * @param {Layout} layout
  * @param {import('./marks.js').Mark[]} marks Newest first.
  */
-function placeMarks({ data, x }, marks) {
+function placeMarks({ data, left, x }, marks) {
   const visible = marks.filter(mark => mark.time >= data.from && mark.time <= data.to);
-  return groupMarks(visible.map(mark => ({ ...mark, x: x(mark.time) })), CHARACTER_WIDTH_PX);
+  return groupMarks(visible.map(mark => ({ ...mark, x: x(mark.time) })), left, CHARACTER_WIDTH_PX);
 }
 
 /**
@@ -215,9 +215,9 @@ function placeMarks({ data, x }, marks) {
  * @param {import('./mark-groups.js').MarkGroup[]} groups
  */
 function renderMarks({ bottom }, groups) {
-  return groups.flatMap(({ marks, label }) => [
+  return groups.flatMap(({ marks, label, labelEnd }) => [
     ...marks.map(mark => svg('path', { class: 'mark', d: `M${mark.x} 0V${bottom}` })),
-    renderLabel(marks[0].x - 4, TOP_PX - 2, 'end', label, 'mark'),
+    renderLabel(labelEnd - 4, TOP_PX - 2, 'end', label, 'mark'),
   ]);
 }
 

@@ -5,11 +5,12 @@
 /**
  * @typedef {object} MarkGroup
  * @property {PlacedMark[]} marks Oldest first.
- * @property {string} label Ends at the oldest mark.
+ * @property {string} label
+ * @property {number} labelEnd The position at which the label ends. This is the newest mark, unless it is too close to the value axis.
  */
 
 /** A mark with room for fewer characters shares a label with the previous one. */
-const MIN_LABEL_LENGTH = 12;
+const MIN_LABEL_LENGTH = 8;
 const LABEL_MARGIN_PX = 8;
 const CURSOR_RANGE_PX = 16;
 const MAX_LISTED_MARKS = 6;
@@ -30,20 +31,24 @@ function formatLabel(texts, length) {
 
 /**
  * @param {PlacedMark[]} marks Newest first.
+ * @param {number} left The position of the value axis.
  * @param {number} characterWidth In pixels.
  * @returns {MarkGroup[]}
  */
-export function groupMarks(marks, characterWidth) {
+export function groupMarks(marks, left, characterWidth) {
+  /** @type {MarkGroup[]} */
   const groups = [];
-  let pending = [];
-  for (const [index, mark] of marks.entries()) {
-    pending.unshift(mark);
+  const minEnd = left + MIN_LABEL_LENGTH * characterWidth + LABEL_MARGIN_PX;
+  const getEnd = (/** @type {PlacedMark} */ mark) => Math.max(mark.x, minEnd);
+  let first = 0;
+  for (const index of marks.keys()) {
     const previous = marks[index + 1];
-    const length = Math.floor((mark.x - (previous?.x ?? 0) - LABEL_MARGIN_PX) / characterWidth);
-    const minLength = pending.length > 1 ? MIN_LABEL_LENGTH : Math.min(MIN_LABEL_LENGTH, [...mark.text].length);
-    if (!previous || length >= minLength) {
-      groups.push({ marks: pending, label: formatLabel(pending.map(({ text }) => text), length) });
-      pending = [];
+    const labelEnd = getEnd(marks[first]);
+    const length = Math.floor((labelEnd - (previous ? getEnd(previous) : left) - LABEL_MARGIN_PX) / characterWidth);
+    if (!previous || length >= MIN_LABEL_LENGTH) {
+      const members = marks.slice(first, index + 1).toReversed();
+      groups.push({ marks: members, label: formatLabel(members.map(({ text }) => text), length), labelEnd });
+      first = index + 1;
     }
   }
   return groups;
@@ -59,8 +64,8 @@ export function groupMarks(marks, characterWidth) {
 export function findMarksAt(groups, x, characterWidth) {
   const getDistance = (/** @type {PlacedMark} */ mark) => Math.abs(mark.x - x);
   const marks = groups
-    .filter(({ marks, label }) => x >= marks[0].x - Math.max(CURSOR_RANGE_PX, label.length * characterWidth)
-      && x <= marks[marks.length - 1].x + CURSOR_RANGE_PX)
+    .filter(({ marks, label, labelEnd }) =>
+      x >= Math.min(marks[0].x - CURSOR_RANGE_PX, labelEnd - label.length * characterWidth) && x <= labelEnd + CURSOR_RANGE_PX)
     .flatMap(group => group.marks);
   const nearest = marks.toSorted((first, second) => getDistance(first) - getDistance(second)).slice(0, MAX_LISTED_MARKS);
   return { marks: nearest.toSorted((first, second) => first.time - second.time), omitted: marks.length - nearest.length };

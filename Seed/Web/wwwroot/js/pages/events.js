@@ -71,6 +71,7 @@ function render() {
   const events = log.getEvents();
   const changes = events.filter(event => event.to && !event.alert && !event.isCorrection);
   const alertCount = new Set(events.map(event => event.alert).filter(Boolean)).size;
+  const otherCount = nodeEvents.events.length + events.filter(event => !event.to || event.isCorrection).length;
   const matches = createTextFilter(getParam('filter'));
   const visible = [...getParam('show') === 'all' ? events : summary, ...nodeEvents.events]
     .filter(event => matches(event.node, event.kind ?? event.to, getStatus(event).label, event.reason))
@@ -81,7 +82,7 @@ function render() {
   setText(find('h1'), outages + (log.hasOlder && oldest ? ` since ${formatDateTime(oldest.time)}` : ' in this time range'));
   setText(find('#summary'), `${log.hasOlder ? 'Showing the latest ' : ''}${pluralize(changes.length, 'state change')}`
     + (alertCount > 0 ? `, ${pluralize(alertCount, 'alert')}` : '')
-    + (nodeEvents.events.length > 0 ? `, ${pluralize(nodeEvents.events.length, 'other event')}` : '')
+    + (otherCount > 0 ? `, ${pluralize(otherCount, 'other event')}` : '')
     + (getParam('show') === 'all' ? '' : `, summarized in ${pluralize(summary.length + nodeEvents.events.length, 'row')}`)
     + (nodeEvents.isTruncated ? '. Older jobs, package changes, starts or stops are not shown' : '')
     + (log.hasOmittedCorrections ? '. Older corrections are not shown' : '')
