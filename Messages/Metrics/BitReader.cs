@@ -42,6 +42,31 @@ internal ref struct BitReader
         return value;
     }
 
+    /// <summary>Reads values that each have between 0 and 64 bits.</summary>
+    public void Read(int count, Span<long> destination)
+    {
+        if (count == 0)
+        {
+            destination.Clear();
+            return;
+        }
+
+        // Locals stay in registers. Values that are wide or near the end of the buffer need the checks of the single read.
+        var bytes = _bytes;
+        var position = Position;
+        var mask = (1UL << count) - 1;
+        var i = 0;
+        for (; i < destination.Length && count <= 56 && (position >> 3) + sizeof(ulong) <= bytes.Length; i++, position += count)
+        {
+            destination[i] = (long)((BinaryPrimitives.ReadUInt64LittleEndian(bytes[(int)(position >> 3)..]) >> (int)(position & 7)) & mask);
+        }
+
+        for (Position = position; i < destination.Length; i++)
+        {
+            destination[i] = (long)Read(count);
+        }
+    }
+
     /// <summary>Reads a value written by <see cref="BitWriter.WriteNumber"/>.</summary>
     public long ReadNumber() => ZigZag.Decode(Read(BitWidth.FromCode((int)Read(6))));
 
@@ -73,18 +98,19 @@ internal ref struct BitReader
     /// <returns>The number of codes read.</returns>
     public int ReadGolomb(int order, Span<long> destination)
     {
+        var bytes = _bytes;
         var position = Position;
         var lowMask = (1UL << order) - 1;
         var readCount = 0;
         for (; readCount < destination.Length; readCount++)
         {
             var index = (int)(position >> 3);
-            if (index + sizeof(ulong) > _bytes.Length)
+            if (index + sizeof(ulong) > bytes.Length)
             {
                 break;
             }
 
-            var window = BinaryPrimitives.ReadUInt64LittleEndian(_bytes[index..]) >> (int)(position & 7);
+            var window = BinaryPrimitives.ReadUInt64LittleEndian(bytes[index..]) >> (int)(position & 7);
             var prefix = System.Numerics.BitOperations.TrailingZeroCount(window);
             var length = (2 * prefix) + 1 + order;
             if (length > 56)

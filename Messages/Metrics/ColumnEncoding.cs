@@ -90,21 +90,21 @@ internal record struct ColumnEncoding(
         {
             if (Model == Delta)
             {
-                values[0] = First;
+                var value = values[0] = First;
                 for (var i = 1; i < values.Length; i++)
                 {
-                    values[i] += values[i - 1];
+                    values[i] = value += values[i];
                 }
             }
             else if (Model == DeltaOfDelta)
             {
                 var delta = FirstDelta;
                 values[0] = First;
-                values[1] = First + delta;
+                var value = values[1] = First + delta;
                 for (var i = 2; i < values.Length; i++)
                 {
                     delta += values[i];
-                    values[i] = values[i - 1] + delta;
+                    values[i] = value += delta;
                 }
             }
         }

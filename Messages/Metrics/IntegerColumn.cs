@@ -203,24 +203,30 @@ internal sealed class IntegerColumn
         }
         else
         {
-            var width = BitWidth.FromCode(encoding.Width);
+            reader.Read(BitWidth.FromCode(encoding.Width), residuals);
+        }
+
+        if (encoding.IsSigned)
+        {
             foreach (ref var residual in residuals)
             {
-                residual = (long)reader.Read(width);
+                residual = ZigZag.Decode((ulong)residual);
+            }
+        }
+        else if (encoding.Minimum is not 0 and var minimum)
+        {
+            foreach (ref var residual in residuals)
+            {
+                residual = unchecked(minimum + residual);
             }
         }
 
-        foreach (ref var residual in residuals)
-        {
-            residual = encoding.IsSigned ? ZigZag.Decode((ulong)residual) : unchecked(encoding.Minimum + residual);
-        }
-
         encoding.Integrate(destination);
-        if (encoding.Scale != 1)
+        if (encoding.Scale is not 1 and var scale)
         {
-            for (var i = 0; i < destination.Length; i++)
+            foreach (ref var value in destination)
             {
-                destination[i] = unchecked(destination[i] * encoding.Scale);
+                value = unchecked(value * scale);
             }
         }
     }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace ClusterMonitor.Messages.Metrics;
 
 /// <summary>Specifies how the value of a metric behaves over time.</summary>
@@ -117,11 +119,12 @@ public static class MetricValue
     /// <summary>The sentinel for a value that was not measured.</summary>
     public const long Missing = long.MinValue;
 
-    private static readonly double[] PowersOfTen = [1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12];
+    private static ReadOnlySpan<double> PowersOfTen => [1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12];
 
     /// <summary>
     /// Returns the stored integer × 10^<paramref name="scale"/>, or NaN for <see cref="Missing"/>. The scale must be between -12 and 12.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static double ToDouble(long stored, int scale)
     {
         if (stored == Missing)

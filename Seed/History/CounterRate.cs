@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace ClusterMonitor.Seed.History;
 
 internal static class CounterRate
@@ -63,6 +65,7 @@ internal struct GaugeSum
     /// <summary>The current sum. A sum of ratios is capped at 1, because individually rounded ratios can add up to more than 1.</summary>
     public readonly double Value
     {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         get
         {
             if (_firstMetric is null)
@@ -71,10 +74,11 @@ internal struct GaugeSum
             }
 
             var sum = MetricValue.ToDouble(_rawValueSum, _scale) + _convertedValueSum;
-            return _count > 1 && _firstMetric.Unit == "1" ? Math.Min(sum, 1) : sum;
+            return sum > 1 && _count > 1 && _firstMetric.Unit == "1" ? 1 : sum;
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Add(MetricDescriptor metric, long rawValue)
     {
         if (rawValue == MetricValue.Missing)

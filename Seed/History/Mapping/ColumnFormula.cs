@@ -58,6 +58,9 @@ internal sealed record ColumnFormula(ImmutableArray<ColumnTerm> Terms)
     /// <summary>Gets the value to pass to <see cref="Accumulate"/> with the first term.</summary>
     public double Seed => Aggregation == TermAggregation.Sum ? 0 : double.NaN;
 
+    /// <summary>Gets whether <see cref="Complete"/> returns the total unchanged.</summary>
+    public bool IsPlainTotal => Constant == 0 && TimeWeight == 0 && double.IsPositiveInfinity(MaxValue);
+
     /// <summary>Returns the result, or NaN if it is unknown.</summary>
     /// <param name="previous">The preceding sample with the same schema, or null if there is none.</param>
     public double Evaluate(Sample sample, Sample? previous)

@@ -21,6 +21,7 @@ internal sealed class SeriesBuilder : IDisposable
     private readonly Dictionary<ulong, int[]> _columnsBySchema = [];
     private readonly HashSet<ulong> _schemasWithAlternatives = [];
     private readonly Dictionary<ulong, CounterReading> _previousReadings = [];
+    private int _currentStep;
 
     /// <summary>Creates a builder for a selector.</summary>
     /// <param name="metric">
@@ -154,15 +155,17 @@ internal sealed class SeriesBuilder : IDisposable
             return;
         }
 
-        for (var i = 0; i < run.Count; i++)
+        var metrics = Array.ConvertAll(columns, column => run.Schema.Descriptors[column]);
+        var times = run.Samples.Times;
+        for (var i = 0; i < times.Length; i++)
         {
             var sum = new GaugeSum();
-            for (var c = 0; c < columns.Length; c++)
+            for (var c = 0; c < metrics.Length; c++)
             {
-                sum.Add(run.Schema.Descriptors[columns[c]], values[c][i]);
+                sum.Add(metrics[c], values[c][i]);
             }
 
-            AddValue(run.Samples.Times[i], sum.Value, includeFromMs);
+            AddValue(times[i], sum.Value, includeFromMs);
         }
     }
 
@@ -292,9 +295,15 @@ internal sealed class SeriesBuilder : IDisposable
             return;
         }
 
-        var i = (int)((timeMs - _range.FromMs) / _range.StepMs);
-        _minValues[i] = _counts[i] == 0 ? value : Math.Min(_minValues[i], value);
-        _maxValues[i] = _counts[i] == 0 ? value : Math.Max(_maxValues[i], value);
+        // Most samples are in the step of their predecessor, which saves a division.
+        if ((ulong)(timeMs - _range.FromMs - (_currentStep * _range.StepMs)) >= (ulong)_range.StepMs)
+        {
+            _currentStep = (int)((timeMs - _range.FromMs) / _range.StepMs);
+        }
+
+        var i = _currentStep;
+        _minValues[i] = _counts[i] == 0 ? value : double.MinNative(_minValues[i], value);
+        _maxValues[i] = _counts[i] == 0 ? value : double.MaxNative(_maxValues[i], value);
         _sums[i] = _counts[i] == 0 ? value : _sums[i] + value;
         _counts[i]++;
         if (_lastValues is not null && _metric.Kind == MetricKind.Gauge)

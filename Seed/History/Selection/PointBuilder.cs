@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ClusterMonitor.Seed.History.Mapping;
 using ClusterMonitor.Seed.PromQL;
 
@@ -40,11 +41,13 @@ internal sealed class PointBuilder(SeriesScan scan, MappedSeries source, LabelSe
             Add(new ScanPoint { TimeMs = times[i], Value = values[i], Count = 1, Kind = kind });
             ref var point = ref _points[_count - 1];
             var firstMs = point.FirstMs;
-            for (i++; i < times.Length && times[i] < nextBucketMs; i++)
+            do
             {
-                Aggregate(ref point, new ScanPoint { Value = values[i] }, aggregation);
+                i++;
             }
+            while (i < times.Length && times[i] < nextBucketMs);
 
+            Aggregate(ref point, values[(first + 1)..i], aggregation);
             point.TimeMs = times[i - 1];
             point.FirstMs = firstMs;
             point.Count += i - first - 1;
@@ -130,6 +133,19 @@ internal sealed class PointBuilder(SeriesScan scan, MappedSeries source, LabelSe
         return GetSeries();
     }
 
+    private void Aggregate(ref ScanPoint point, ReadOnlySpan<double> values, SampleAggregation aggregation)
+    {
+        // A local copy stays in registers.
+        var result = point;
+        foreach (var value in values)
+        {
+            Aggregate(ref result, new ScanPoint { Value = value }, aggregation);
+        }
+
+        point = result;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Aggregate(ref ScanPoint point, in ScanPoint later, SampleAggregation aggregation)
     {
         switch (aggregation)

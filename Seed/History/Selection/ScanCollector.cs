@@ -170,6 +170,11 @@ internal sealed class ScanCollector(SeriesScan scan, SeriesTarget target, QueryC
             }
         }
 
+        if (formula.IsPlainTotal)
+        {
+            return;
+        }
+
         for (var i = 0; i < results.Length; i++)
         {
             results[i] = formula.Complete(results[i], times[i]);

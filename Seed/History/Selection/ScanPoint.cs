@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ClusterMonitor.Seed.History.Mapping;
 
 namespace ClusterMonitor.Seed.History.Selection;
@@ -78,6 +79,7 @@ internal struct ScanPoint
     }
 
     /// <summary>Returns the increase of a counter from an earlier total to the last reading of this point.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly double GetIncreaseSince(double total, MappedSeries series)
     {
         // A counter can pass its earlier total after a reset. Only the increase within the bucket reveals that, beyond rounding errors.

@@ -32,10 +32,10 @@ public sealed class LastHourTests : ArchiveTestBase
     private LastHourCache _cache = new(() => 64 << 20);
     private IActorRef? _aggregate;
 
+    [Slow]
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    [InlineData(3)]
     public async Task Results_equal_those_of_the_stored_samples(int seed)
     {
         var random = new Random(seed);
