@@ -8,12 +8,14 @@ public static class SpellingSuggester
     /// </summary>
     public static string? FindClosest(string input, IEnumerable<string> candidates)
     {
+        var maxDistance = Math.Clamp(input.Length / 3, 1, 4);
         var best = candidates
-            .Select(c => (Candidate: c, Distance: GetEditDistance(input, c)))
+            .Where(c => Math.Abs(c.Length - input.Length) <= maxDistance)
+            .Select(c => (Candidate: c, Distance: GetEditDistance(input, c, maxDistance)))
             .OrderBy(c => c.Distance)
             .ThenBy(c => c.Candidate, StringComparer.Ordinal)
             .FirstOrDefault();
-        return best.Candidate is not null && best.Distance <= Math.Clamp(input.Length / 3, 1, 4) ? best.Candidate : null;
+        return best.Candidate is not null && best.Distance <= maxDistance ? best.Candidate : null;
     }
 
     /// <summary>Returns <c>; did you mean X?</c>, or an empty string if no candidate is close enough.</summary>
@@ -21,7 +23,8 @@ public static class SpellingSuggester
         FindClosest(input, candidates) is { } suggestion ? $"; did you mean {suggestion}?" : "";
 
     /// <summary>Returns the optimal string alignment distance, in which swapping two adjacent characters counts as one edit.</summary>
-    private static int GetEditDistance(string a, string b)
+    /// <param name="maxDistance">A greater distance is returned as <see cref="int.MaxValue"/> as soon as it is certain.</param>
+    private static int GetEditDistance(string a, string b, int maxDistance)
     {
         var beforePrevious = new int[b.Length + 1];
         var previous = Enumerable.Range(0, b.Length + 1).ToArray();
@@ -37,6 +40,11 @@ public static class SpellingSuggester
                 {
                     current[j] = Math.Min(current[j], beforePrevious[j - 2] + 1);
                 }
+            }
+
+            if (current.Min() > maxDistance)
+            {
+                return int.MaxValue;
             }
 
             (beforePrevious, previous, current) = (previous, current, beforePrevious);

@@ -34,7 +34,7 @@ internal sealed class RuleDistributor(
             dependencies.Reports.Tell(new QuotasUpdated(rules.Quotas), _owner);
             UpdateDeadMansSwitch(isLeader);
             dependencies.Membership.Tell(DefaultRules.GetShutdownTolerance(rules), _owner);
-            dependencies.Nodes.Tell(new ProcessWatchListChanged(rules.GetWatchList), _owner);
+            dependencies.Nodes.Tell(new ProcessWatchListChanged(rules.WithOnlyWatchingRules().GetWatchList), _owner);
             if (isLeader)
             {
                 onLeaderRulesChanged();

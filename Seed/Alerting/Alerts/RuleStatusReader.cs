@@ -17,10 +17,9 @@ internal static class RuleStatusReader
             return new MuteList { Mutes = { DeliveryMutes.Find(evaluator.Rules, nowMs) } };
         }
 
-        var coverage = new RuleCoverage(evaluator);
         if (query.Drafts.Count == 0)
         {
-            var statuses = coverage.GetStatus(evaluator.Rules.Rules);
+            var statuses = new RuleCoverage(evaluator, evaluator.Rules.Rules).GetStatus();
             AddEvaluationTimes(statuses, evaluator);
             AddErrors(statuses, evaluator);
             return statuses;
@@ -28,10 +27,12 @@ internal static class RuleStatusReader
 
         try
         {
-            var drafts = query.Drafts.Select(draft => RuleReader.Read(draft.Key, HoconReader.Read(draft.Value, draft.Key))).OfType<Rule>();
+            var drafts = query.Drafts.Select(draft => RuleReader.Read(draft.Key, HoconReader.Read(draft.Value, draft.Key)))
+                .OfType<Rule>()
+                .ToList();
             return new RuleStatusList
             {
-                Rules = { drafts.ToDictionary(rule => rule.Name, coverage.Validate) },
+                Rules = { drafts.ToDictionary(rule => rule.Name, new RuleCoverage(evaluator, drafts).Validate) },
             };
         }
         catch (HoconException e)
@@ -57,18 +58,6 @@ internal static class RuleStatusReader
 
     private static void AddEvaluationTimes(RuleStatusList statuses, RuleEvaluator evaluator)
     {
-        foreach (var source in evaluator.Nodes.SelectMany(node => new[] { node.AgentMetricsEvaluator, node.DerivedMetricsEvaluator }))
-        {
-            foreach (var instance in source.Instances)
-            {
-                if (statuses.Rules.TryGetValue(instance.State.Key.Rule, out var status))
-                {
-                    var timeMs = instance.MissingSinceMs is { } endMs ? evaluator.Health.LastTick.ToWallMs(endMs) : source.EvaluatedMs;
-                    status.EvaluatedMs = Math.Max(status.EvaluatedMs, timeMs);
-                }
-            }
-        }
-
         foreach (var (name, status) in statuses.Rules)
         {
             if (evaluator.QueryRules.Find(name) is { } query)

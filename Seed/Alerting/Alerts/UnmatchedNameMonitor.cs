@@ -58,7 +58,7 @@ internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> p
         {
             _revision = evaluator.Revision;
             _nextCheckMs = now.MonotonicMs + IntervalMs;
-            var coverage = new RuleCoverage(evaluator);
+            var coverage = new RuleCoverage(evaluator, evaluator.Rules.Rules);
             var metricWarnings = evaluator.Rules.Rules.Where(_ => _validatesMetrics)
                 .Select(rule => coverage.GetWarning(rule) is { } warning ? $"rule {rule.Name}: {warning.Detail}" : null);
             var finder = new UnmatchedNameFinder(evaluator.Rules, [.. evaluator.Subjects]);

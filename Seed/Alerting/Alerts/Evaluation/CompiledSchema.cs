@@ -28,17 +28,20 @@ internal sealed record RuleTarget(
     public required int[]? Inputs { get; init; }
 }
 
-/// <summary>Maps all rules to the columns of one schema. Built once per schema and rule set, and shared by all nodes.</summary>
+/// <summary>Maps all rules to the columns of one schema. Nodes with the same schema share the targets.</summary>
 internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTarget> Targets)
 {
     /// <summary>The rules that have no targets because they could not be compiled.</summary>
-    public ImmutableArray<(Rule Rule, Exception Exception)> Failures { get; private init; } = [];
+    public ImmutableArray<(Rule Rule, Exception Exception)> Failures { get; init; } = [];
 
     /// <param name="rules">The rules to compile. State rules are skipped.</param>
     /// <param name="includeAbsenceRules">Whether absence rules apply to this sample source.</param>
-    public static CompiledSchema Compile(MetricSchema schema, IEnumerable<Rule> rules, bool includeAbsenceRules)
+    public static CompiledSchema Compile(MetricSchema schema, IReadOnlyCollection<Rule> rules, bool includeAbsenceRules)
     {
-        var byName = Enumerable.Range(0, schema.Count).ToLookup(i => schema.Descriptors[i].Name, StringComparer.Ordinal);
+        var metrics = rules.Select(rule => rule.Metric).ToHashSet(StringComparer.Ordinal);
+        var byName = Enumerable.Range(0, metrics.Count > 0 ? schema.Count : 0)
+            .Where(i => metrics.Contains(schema.Descriptors[i].Name))
+            .ToLookup(i => schema.Descriptors[i].Name, StringComparer.Ordinal);
         var targets = ImmutableArray.CreateBuilder<RuleTarget>();
         List<(Rule, Exception)> failures = [];
         foreach (var rule in rules)

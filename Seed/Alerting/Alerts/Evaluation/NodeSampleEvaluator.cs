@@ -43,7 +43,7 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
     /// <summary>Whether a moving average has started or restarted since this property was last reset.</summary>
     public bool HasNewAverages { get; set; }
 
-    /// <summary>Switches to a new schema or rule set. Existing instances keep their state.</summary>
+    /// <summary>Switches to a new schema or replaces all targets. Existing instances keep their state.</summary>
     /// <param name="requestBackfill">Invoked for each instance whose trend needs backfilling.</param>
     public void SetSchema(
         CompiledSchema compiled, Func<Rule, string, ConditionState> createState, Action<RuleInstance> requestBackfill, long nowMs)
@@ -60,50 +60,69 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         }
 
         CompiledSchema = compiled;
-        var present = new HashSet<AlertKey>();
-        var instances = new List<RuleInstance>();
-        foreach (var target in compiled.Targets)
+        foreach (var instance in _activeInstances)
         {
-            var state = createState(target.Rule, target.Instance);
-            if (!_instancesByKey.TryGetValue(state.Key, out var instance))
-            {
-                _instancesByKey.Add(state.Key, instance = new RuleInstance(target, state));
-            }
-
-            instance.Target = target;
-            instance.State.Rule = target.Rule;
-            instance.MissingSinceMs = null;
-            if (target.Rule.AverageMs != (instance.Average?.WindowMs ?? 0))
-            {
-                instance.Average = target.Rule.AverageMs > 0 ? new MovingAverage(target.Rule.AverageMs) : null;
-            }
-
-            if (!target.Rule.RequiresTrend)
-            {
-                instance.Trend = null;
-            }
-            else if (instance.Trend is null)
-            {
-                instance.Trend = new TrendEstimator(GetTrendWindowMs(target.Rule));
-                requestBackfill(instance);
-            }
-
-            present.Add(state.Key);
-            instances.Add(instance);
+            instance.MissingSinceMs = nowMs;
         }
 
-        foreach (var (key, instance) in _instancesByKey)
+        _activeInstances = [.. compiled.Targets.Select(target => Activate(target, createState, requestBackfill))];
+        _idleInputs = new int[]?[_activeInstances.Length];
+        _deferred = new DeferredSamples[_activeInstances.Length];
+        HasMissingInstances = _instancesByKey.Count > _activeInstances.Length;
+    }
+
+    /// <summary>Replaces the targets of some rules, without touching the instances of the others.</summary>
+    /// <param name="names">The rules whose current targets are dropped.</param>
+    /// <param name="replacement">The new targets of those rules, for the current schema.</param>
+    /// <param name="requestBackfill">Invoked for each instance whose trend needs backfilling.</param>
+    public void ReplaceRules(
+        IReadOnlySet<string> names,
+        CompiledSchema replacement,
+        Func<Rule, string, ConditionState> createState,
+        Action<RuleInstance> requestBackfill,
+        long nowMs)
+    {
+        var current = CompiledSchema!;
+        if (replacement is { Targets: [], Failures: [] } && current.Failures.IsEmpty
+            && !current.Targets.Any(target => names.Contains(target.Rule.Name)))
         {
-            if (!present.Contains(key))
-            {
-                instance.MissingSinceMs ??= nowMs;
-            }
+            return;
         }
 
-        _activeInstances = [.. instances];
-        _idleInputs = new int[]?[instances.Count];
-        _deferred = new DeferredSamples[instances.Count];
-        HasMissingInstances = _instancesByKey.Count > present.Count;
+        var targets = ImmutableArray.CreateBuilder<RuleTarget>(current.Targets.Length + replacement.Targets.Length);
+        foreach (var (i, target) in current.Targets.Index())
+        {
+            if (names.Contains(target.Rule.Name))
+            {
+                AddDeferredSamples(i, _latestSample);
+                _activeInstances[i].MissingSinceMs = nowMs;
+                continue;
+            }
+
+            _activeInstances[targets.Count] = _activeInstances[i];
+            _idleInputs[targets.Count] = _idleInputs[i];
+            _deferred[targets.Count] = _deferred[i];
+            targets.Add(target);
+        }
+
+        var count = targets.Count + replacement.Targets.Length;
+        Array.Resize(ref _activeInstances, count);
+        Array.Resize(ref _idleInputs, count);
+        Array.Resize(ref _deferred, count);
+        foreach (var target in replacement.Targets)
+        {
+            _activeInstances[targets.Count] = Activate(target, createState, requestBackfill);
+            _idleInputs[targets.Count] = null;
+            _deferred[targets.Count] = default;
+            targets.Add(target);
+        }
+
+        CompiledSchema = current with
+        {
+            Targets = targets.DrainToImmutable(),
+            Failures = [.. current.Failures.Where(failure => !names.Contains(failure.Rule.Name)), .. replacement.Failures],
+        };
+        HasMissingInstances = _instancesByKey.Count > count;
     }
 
     /// <summary>Keeps a sample that could not be evaluated from affecting the next one.</summary>
@@ -118,10 +137,11 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
 
     public RuleInstance? Find(AlertKey key) => _instancesByKey.GetValueOrDefault(key);
 
+    /// <summary>Discards an instance whose series is missing.</summary>
     public void Remove(AlertKey key)
     {
         _instancesByKey.Remove(key);
-        HasMissingInstances = MissingInstances.Any();
+        HasMissingInstances = _instancesByKey.Count > _activeInstances.Length;
     }
 
     /// <summary>
@@ -202,6 +222,36 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         }
 
         return false;
+    }
+
+    /// <summary>Returns the instance for a target, which keeps its state if it already exists.</summary>
+    private RuleInstance Activate(RuleTarget target, Func<Rule, string, ConditionState> createState, Action<RuleInstance> requestBackfill)
+    {
+        var state = createState(target.Rule, target.Instance);
+        if (!_instancesByKey.TryGetValue(state.Key, out var instance))
+        {
+            _instancesByKey.Add(state.Key, instance = new RuleInstance(target, state));
+        }
+
+        instance.Target = target;
+        instance.State.Rule = target.Rule;
+        instance.MissingSinceMs = null;
+        if (target.Rule.AverageMs != (instance.Average?.WindowMs ?? 0))
+        {
+            instance.Average = target.Rule.AverageMs > 0 ? new MovingAverage(target.Rule.AverageMs) : null;
+        }
+
+        if (!target.Rule.RequiresTrend)
+        {
+            instance.Trend = null;
+        }
+        else if (instance.Trend is null)
+        {
+            instance.Trend = new TrendEstimator(GetTrendWindowMs(target.Rule));
+            requestBackfill(instance);
+        }
+
+        return instance;
     }
 
     /// <summary>Returns null if the instance stays clear.</summary>

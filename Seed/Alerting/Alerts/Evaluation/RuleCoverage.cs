@@ -4,7 +4,8 @@ using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 namespace ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
 
 /// <summary>Reports what each rule evaluates, so that a rule without data can be distinguished from one whose condition is false.</summary>
-internal sealed class RuleCoverage(RuleEvaluator evaluator)
+/// <param name="rules">The rules to report on. An instance serves one request.</param>
+internal sealed class RuleCoverage(RuleEvaluator evaluator, IReadOnlyList<Rule> rules)
 {
     /// <summary>Metrics that have a series only while something is failing, each with a metric that is always collected with it.</summary>
     private static readonly Dictionary<string, string> CompanionMetrics = new(StringComparer.Ordinal)
@@ -17,7 +18,11 @@ internal sealed class RuleCoverage(RuleEvaluator evaluator)
 
     private QueryCoverage QueryCoverage => field ??= new QueryCoverage(evaluator.Nodes);
 
-    public RuleStatusList GetStatus(IEnumerable<Rule> rules)
+    private ReportedSeries Series => field ??= new ReportedSeries(
+        evaluator.Nodes,
+        rules.Where(NeedsValidation).Select(rule => rule.Metric).Concat(CompanionMetrics.Values));
+
+    public RuleStatusList GetStatus()
     {
         var statuses = rules.ToDictionary(rule => rule.Name, _ => new RuleStatus(), StringComparer.Ordinal);
         var waiting = new HashSet<string>(StringComparer.Ordinal);
@@ -32,23 +37,8 @@ internal sealed class RuleCoverage(RuleEvaluator evaluator)
                 }
             }
 
-            if (!node.IsReporting)
-            {
-                continue;
-            }
-
-            foreach (var instance in node.AgentMetricsEvaluator.ActiveInstances.Concat(node.DerivedMetricsEvaluator.ActiveInstances))
-            {
-                if (instance.Average is { IsReady: false, StartMs: > 0 })
-                {
-                    waiting.Add(instance.State.Key.Rule);
-                }
-                else if (instance.NoValueSinceMs is null || instance.Average is { IsReady: true }
-                    || instance.Target.Condition.DetectsAbsence)
-                {
-                    statuses[instance.State.Key.Rule].Series++;
-                }
-            }
+            AddInstances(node, node.AgentMetricsEvaluator, statuses, waiting);
+            AddInstances(node, node.DerivedMetricsEvaluator, statuses, waiting);
         }
 
         foreach (var rule in rules)
@@ -101,6 +91,40 @@ internal sealed class RuleCoverage(RuleEvaluator evaluator)
     private static SeriesCondition? GetDefaultCondition(Rule rule) =>
         DefaultRules.RuleSet.Find(rule.Name)?.Condition is SeriesCondition condition && condition.Metric == rule.Metric ? condition : null;
 
+    /// <summary>Counts the series that have a value, and records when each rule was last evaluated.</summary>
+    private void AddInstances(
+        NodeEvaluationState node, NodeSampleEvaluator source, Dictionary<string, RuleStatus> statuses, HashSet<string> waiting)
+    {
+        var isReporting = node.IsReporting;
+        foreach (var instance in source.ActiveInstances)
+        {
+            var name = instance.Target.Rule.Name;
+            var status = statuses[name];
+            status.EvaluatedMs = Math.Max(status.EvaluatedMs, source.EvaluatedMs);
+            if (!isReporting)
+            {
+                continue;
+            }
+
+            if (instance.Average is { IsReady: false, StartMs: > 0 })
+            {
+                waiting.Add(name);
+            }
+            else if (instance.NoValueSinceMs is null || instance.Average is { IsReady: true } || instance.Target.Condition.DetectsAbsence)
+            {
+                status.Series++;
+            }
+        }
+
+        foreach (var instance in source.MissingInstances)
+        {
+            if (statuses.TryGetValue(instance.Target.Rule.Name, out var status))
+            {
+                status.EvaluatedMs = Math.Max(status.EvaluatedMs, evaluator.Health.LastTick.ToWallMs(instance.MissingSinceMs!.Value));
+            }
+        }
+    }
+
     private FieldWarning? FindWarning(Rule rule)
     {
         if (rule.Condition is QueryCondition)
@@ -108,7 +132,8 @@ internal sealed class RuleCoverage(RuleEvaluator evaluator)
             return QueryCoverage.GetWarning(rule);
         }
 
-        if (!NeedsValidation(rule) || rule.Condition is not SeriesCondition condition || GetSeries(rule).Any(condition.Matches))
+        if (!NeedsValidation(rule) || rule.Condition is not SeriesCondition condition
+            || Series.Find(rule, rule.Metric, condition.Matches) is not null)
         {
             return null;
         }
@@ -121,13 +146,13 @@ internal sealed class RuleCoverage(RuleEvaluator evaluator)
                 $"no node reports the program \"{program}\" yet; agents follow it within 10 s if `process list` shows that name");
         }
 
-        if (GetDefaultCondition(rule) is { } inherited && !GetSeries(rule).Any(inherited.Matches))
+        if (GetDefaultCondition(rule) is { } inherited && Series.Find(rule, rule.Metric, inherited.Matches) is null)
         {
             // The default rule would have no data either, so the user's attributes are not the cause.
             return null;
         }
 
-        if (GetSeries(rule).FirstOrDefault(series => series.Name == condition.Metric) is { } example)
+        if (Series.Find(rule, rule.Metric, _ => true) is { } example)
         {
             return RuleWarning.ForRule(
                 rule.Name,
@@ -135,24 +160,15 @@ internal sealed class RuleCoverage(RuleEvaluator evaluator)
                 $"no series of {condition.Metric} matches {condition.Attributes}; the reported series include {example}");
         }
 
-        var names = GetSeries(null).Select(series => series.Name).ToHashSet(StringComparer.Ordinal);
-        var hint = SummaryColumn.Find(condition.Metric) is { } column
-            ? $"; did you mean {column.Metric}?"
-            : SpellingSuggester.FormatHint(condition.Metric, names);
-        var detail = names.Contains(condition.Metric)
+        var detail = Series.Names.Contains(condition.Metric)
             ? $"none of the nodes that the rule applies to reports \"{condition.Metric}\""
-            : $"no node reports \"{condition.Metric}\"{hint}";
+            : $"no node reports \"{condition.Metric}\"{FormatHint(condition.Metric)}";
         return RuleWarning.ForRule(rule.Name, "metric", detail);
     }
 
-    private bool IsCompanionReported(Rule rule) =>
-        CompanionMetrics.TryGetValue(rule.Metric, out var companion) && GetSeries(rule).Any(series => series.Name == companion);
+    private string FormatHint(string metric) =>
+        SummaryColumn.Find(metric) is { } column ? $"; did you mean {column.Metric}?" : SpellingSuggester.FormatHint(metric, Series.Names);
 
-    /// <summary>Returns the series of the nodes that a rule applies to, or of all nodes if the rule is null.</summary>
-    private IEnumerable<MetricDescriptor> GetSeries(Rule? rule) => evaluator.Nodes
-        .Where(node => rule is null || rule.ResolveFor(node.Subject.Name, node.Subject.Labels) is not null)
-        .SelectMany(node => new[] { node.AgentMetricsEvaluator.CompiledSchema, node.DerivedMetricsEvaluator.CompiledSchema })
-        .OfType<CompiledSchema>()
-        .DistinctBy(compiled => compiled.Schema.Hash)
-        .SelectMany(compiled => compiled.Schema.Descriptors);
+    private bool IsCompanionReported(Rule rule) =>
+        CompanionMetrics.TryGetValue(rule.Metric, out var companion) && Series.Find(rule, companion, _ => true) is not null;
 }

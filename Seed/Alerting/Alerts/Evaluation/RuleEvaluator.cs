@@ -176,15 +176,16 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
     /// <summary>Replaces the rules. Rules that keep their name also keep their condition state.</summary>
     public void SetRules(RuleSet rules, ClockReading now)
     {
-        Compiler.SetRules(rules);
+        var changes = Compiler.SetRules(rules);
         Revision++;
         Health.SetRules(rules, now);
         QueryRules.SetRules(rules, now);
         QueryNodes.SetNames(rules.NodeNames);
         foreach (var node in _nodes.Values)
         {
-            SetSubject(node, node.Subject with { Name = rules.NodeNames.ApplyPendingRename(node.Subject.Id, node.Subject.Name) });
-            Compiler.Recompile(node, now);
+            var previous = node.Subject;
+            SetSubject(node, previous with { Name = rules.NodeNames.ApplyPendingRename(previous.Id, previous.Name) });
+            Compiler.Update(node, changes, isRenamed: node.Subject.Name != previous.Name, now);
             EvaluateStateRules(node, now); // Re-evaluate the state rules now, because node states are sent only when they change.
         }
     }

@@ -66,8 +66,13 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
 
         var rule = this;
         var isEnabled = true;
-        foreach (var match in Overrides.Where(o => o.Nodes.Matches(name, labels)))
+        foreach (var match in Overrides)
         {
+            if (!match.Nodes.Matches(name, labels))
+            {
+                continue;
+            }
+
             isEnabled = match.Enabled ?? isEnabled;
             var condition = match.Threshold is { } threshold ? Condition.WithThreshold(threshold, match.ClearThreshold) : rule.Condition;
             var averageMs = match.AverageMs ?? rule.AverageMs;

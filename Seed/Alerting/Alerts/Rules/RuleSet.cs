@@ -81,6 +81,15 @@ internal sealed record RuleSet(
         MaintenanceSchedules.Select(m => m.GetActiveWindow(nowMs)).Concat(MaintenanceSchedules.Select(m => m.GetUpcomingWindow(nowMs)))
             .OfType<MaintenanceDue>();
 
+    /// <summary>Removes the rules that add nothing to a watch list, which every node computes after each change.</summary>
+    public RuleSet WithOnlyWatchingRules() => this with
+    {
+        Rules =
+        [
+            .. Rules.Where(r => r.Condition is ProcessCondition or UnitCondition or LogCondition || RulePrograms.Find(r.Condition).Any()),
+        ],
+    };
+
     /// <summary>Returns the processes, units, programs and logs that the rules require a node to monitor.</summary>
     public WatchProcesses GetWatchList(string name, IReadOnlyDictionary<string, string> labels)
     {

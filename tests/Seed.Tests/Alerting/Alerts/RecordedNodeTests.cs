@@ -42,7 +42,7 @@ public sealed class RecordedNodeTests
                 (long)(totals[column] = totals.GetValueOrDefault(column) + Increase(column)));
         }
 
-        var statuses = new RuleCoverage(scenario.Evaluator).GetStatus(scenario.Rules.Rules).Rules;
+        var statuses = new RuleCoverage(scenario.Evaluator, scenario.Rules.Rules).GetStatus().Rules;
         string[] evaluated = ["cpu-sustained", "memory-full", "memory-pressure", "swap-storm", "interface-errors"];
         Assert.All(evaluated, rule => Assert.Equal("ok", statuses[rule].State));
         Assert.Empty(scenario.Journal.OfType<AlertFired>());

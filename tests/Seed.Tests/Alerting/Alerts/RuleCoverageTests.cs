@@ -25,7 +25,7 @@ public sealed class RuleCoverageTests
         scenario.SetDiskUsage("b", double.NaN).SetOnlyMetric("shop", MetricDescriptor.Of("shop_errors", "", MetricKind.Gauge, 0), 0);
         scenario.Advance(2).ReloadRules($"rules.x {{ {rule} }}").Advance(3).SetNodeState("c", AvailabilityUnknown);
 
-        var status = new RuleCoverage(scenario.Evaluator).GetStatus(scenario.Rules.Rules).Rules["x"];
+        var status = new RuleCoverage(scenario.Evaluator, scenario.Rules.Rules).GetStatus().Rules["x"];
 
         Assert.Equal((state, series, warning.Length > 0), (status.State, status.Series, status.Warning.Length > 0));
         Assert.Contains(warning, status.Warning);

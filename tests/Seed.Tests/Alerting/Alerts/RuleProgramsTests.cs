@@ -27,6 +27,6 @@ public sealed class RuleProgramsTests
     private static string GetPrograms(string rule)
     {
         var rules = RuleSetReader.Read(HoconReader.Read($"rules.x {{ {rule} }}", "test"));
-        return string.Join(',', rules.GetWatchList("web-1", new Dictionary<string, string>()).Programs);
+        return string.Join(',', rules.WithOnlyWatchingRules().GetWatchList("web-1", new Dictionary<string, string>()).Programs);
     }
 }

@@ -101,7 +101,7 @@ public sealed class RuleSetReaderTests
     public void Unit_rule_adds_the_unit_to_the_watch_list_of_matching_nodes(string configuredName, string unit)
     {
         var rules = AlertScenario.ParseRules($"rules.web {{ unit = {configuredName}, nodes {{ name = web-1 }} }}");
-        Assert.Equal([unit], rules.GetWatchList("web-1", new Dictionary<string, string>()).Units);
+        Assert.Equal([unit], rules.WithOnlyWatchingRules().GetWatchList("web-1", new Dictionary<string, string>()).Units);
         Assert.Empty(rules.GetWatchList("db-1", new Dictionary<string, string>()).Units);
         Assert.Contains(
             "must be the name of a systemd unit",
