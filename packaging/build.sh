@@ -283,7 +283,13 @@ if ((${#parts[@]} == 0)); then exit; fi
 # Programs for this machine are asked for their man pages and completion.
 mapfile -t published < <(printf '%s\n' "$native" "${archs[@]}" | sort -u)
 together publish "${published[@]}"
-if [[ ${parts[*]} == *seed* ]]; then together bundle_agent "${archs[@]}"; fi
+if [[ ${parts[*]} == *seed* ]]; then
+    together bundle_agent "${archs[@]}"
+    # install.sh adds the client to the seed.
+    if [[ ! -x $programs/${archs[0]}/Tui/Tui ]]; then
+        echo 'build.sh: warning: the seed has no native client, so its commands start slowly; add --only tui' >&2
+    fi
+fi
 together package "${archs[@]}"
 if $whole; then tool; fi
 step "done: $out"

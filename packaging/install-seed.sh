@@ -56,6 +56,7 @@ as_root true || fail 'root privileges are required; run this command as root or 
 echo 'Building the service, which takes a few minutes. A running seed keeps monitoring in the meantime.'
 nice bash "$here/packaging/publish.sh" Seed $architecture "$programs/Seed"
 nice bash "$here/packaging/build-agent.sh" $architecture "$programs/Seed/agents"
+nice bash "$here/packaging/build-client.sh" $architecture "$programs/Tui"
 
 # sudo may ask for the password again, which must happen before the seed is stopped.
 as_root true

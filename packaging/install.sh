@@ -73,11 +73,17 @@ remove_units() {
     local unit
     for unit; do is_masked "$unit" || rm -f "$root$units/$unit"; done
 }
-# help_files PROGRAM: where man page and completion lie, each with what the program is asked for it.
+# help_files PROGRAM: where man page, completion and the launcher's list lie, each with what the program is asked for it.
 help_files() {
     local shell
     echo "$lib/$1/cli/clustermonitor.1 manual"
     for shell in bash zsh fish; do echo "$lib/$1/cli/completion.$shell completion $shell"; done
+    if [[ $1 == Seed ]]; then echo "$lib/$1/cli/client-commands client-commands"; fi
+}
+# copy_program PROGRAM DIRECTORY: the seed gets its own copy of the client, so that it needs no other package and both have one version.
+copy_program() {
+    cp -r "$programs/$1" "$2" || return
+    if [[ $1 == Seed && -x $programs/Tui/Tui ]]; then cp -r "$programs/Tui" "$2/client"; fi
 }
 # remove_program_names PART PROGRAM: before release 0.7.0, each program had commands, man pages and completion under both of its names.
 remove_program_names() {
@@ -285,6 +291,7 @@ if [[ -z $programs ]]; then
         agent=''
         if [[ ${commands[*]} == *agent:* ]]; then agent=$programs/NodeAgent; fi
         bash "$here/packaging/build-agent.sh" amd64 "$programs/Seed/agents" "$agent"
+        if [[ ${commands[*]} != *tui:* ]]; then bash "$here/packaging/build-client.sh" amd64 "$programs/Tui"; fi
     fi
 fi
 
@@ -300,7 +307,7 @@ for c in "${commands[@]}"; do
     [[ -x $programs/$name/$name ]] || { echo "install.sh: $programs/$name/$name is not a published program" >&2; exit 1; }
     # Copy first, so that a full disk does not destroy the installed version.
     rm -rf -- "$root$lib/$name.new"
-    cp -r "$programs/$name" "$root$lib/$name.new" || { rm -rf -- "$root$lib/$name.new"; exit 1; }
+    copy_program "$name" "$root$lib/$name.new" || { rm -rf -- "$root$lib/$name.new"; exit 1; }
     rm -rf -- "$root$lib/$name"
     mv "$root$lib/$name.new" "$root$lib/$name"
     # These files are for developers only.

@@ -10,7 +10,7 @@ parse_command() {
         case $1 in
             --) break ;;
             --help | -h | '-?' | --version) cm_help=true ;;
-            --no-mouse | -*[=:]*) ;;
+            --no-mouse | --wide | -*[=:]*) ;;
             -*) if [ $# -gt 1 ]; then shift; fi ;;
             *) if [ -z "$cm_noun" ]; then cm_noun=$1; else cm_verb=$1; fi ;;
         esac
@@ -32,6 +32,16 @@ select_program() {
     exit 1
 }
 
+# is_client_command DIRECTORY: whether the seed in that directory includes the client, and lists the command as one that it runs.
+is_client_command() {
+    if $cm_help || [ ! -x "$1/client/Tui" ] || [ ! -r "$1/cli/client-commands" ]; then return 1; fi
+    while read -r cm_pattern; do
+        # shellcheck disable=SC2254 # The lines are patterns.
+        case $cm_noun:$cm_verb in $cm_pattern) return 0 ;; esac
+    done <"$1/cli/client-commands"
+    return 1
+}
+
 # The service runs with its own data directory and config, so it cannot use a certificate that was saved elsewhere.
 should_start_service() {
     for cm_argument; do
@@ -47,6 +57,9 @@ case $cm_noun:$cm_help in
     *) select_program seed:Seed tui:Tui agent:NodeAgent ;;
 esac
 cm_config="@CONFIG@/$cm_part.conf"
+
+# The native client starts several times faster than Seed, and gets the same config.
+if is_client_command "${cm_program%/*}"; then cm_program=${cm_program%/*}/client/Tui; fi
 
 # Without this variable, a seed or agent would start if no command is given. A job's command must not inherit it.
 if [ "$cm_noun $cm_verb" != 'agent job' ]; then export CLUSTERMONITOR_LAUNCHER=clustermonitor; fi

@@ -267,6 +267,13 @@ command_finds_the_service() {
     on seed rm /tmp/backup
 }
 
+# The shell's trace names the program that the launcher starts.
+runs_native_client() {
+    on "$1" test ! -e /usr/lib/clustermonitor/Tui
+    on "$1" sh -x /usr/bin/clustermonitor node list --help >"$work/trace" 2>&1
+    grep 'exec /usr/lib/clustermonitor/Seed/client/Tui node list' "$work/trace"
+}
+
 command_on_an_agent() {
     local output
     on agent clustermonitor agent sample --json | grep -c '"name":"system.cpu.utilization"'
@@ -497,6 +504,7 @@ check "purging the agent leaves nothing" purged agent clustermonitor-agent
 check "clustermonitor agent join starts the service" joined_by_the_command
 check "purging that agent leaves nothing" purged agent clustermonitor-agent
 check "a masked seed joins as a second one" second_seed
+check "the seed's package alone runs client commands in the native client" runs_native_client agent
 check "purging the second seed leaves nothing" purged agent clustermonitor-seed
 check "purging seed and dashboard leaves nothing" purged seed clustermonitor-seed clustermonitor-tui
 

@@ -5,10 +5,10 @@ namespace ClusterMonitor.Hosting.CommandLine;
 /// <summary>A top-level command of <c>clustermonitor</c>.</summary>
 /// <param name="Section">The heading under which the root help lists the command.</param>
 /// <param name="Package">The smallest package that provides the command.</param>
-internal sealed record CatalogEntry(string Section, string Name, string Description, string Package = CommandCatalog.ClientPackage);
+public sealed record CatalogEntry(string Section, string Name, string Description, string Package = CommandCatalog.ClientPackage);
 
 /// <summary>The top-level commands of <c>clustermonitor</c>, in the order of the help and the man page.</summary>
-internal static class CommandCatalog
+public static class CommandCatalog
 {
     public const string SeedPackage = "clustermonitor-seed";
     public const string AgentPackage = "clustermonitor-agent";
@@ -62,6 +62,16 @@ internal static class CommandCatalog
         new(Administration, "restore", "Restore the seed from a backup", SeedPackage),
         new(Administration, "db", "Verify or migrate the seed's database", SeedPackage),
         new(Administration, "completion", "Generate a shell completion script"),
+    ];
+
+    /// <summary>
+    /// The commands that the client has too, but that do more in the seed program. They read the data directory of a stopped seed, change
+    /// the rules file or contact a notification service.
+    /// </summary>
+    public static IReadOnlyList<string> ExtendedBySeed { get; } =
+    [
+        "user list", "user remove", "user require-2fa", "user reset-2fa", "token list", "token revoke", "join-token list",
+        "join-token revoke", "cert list", "cert revoke", "audit list", "receiver add",
     ];
 
     public static void Sort(Command root)

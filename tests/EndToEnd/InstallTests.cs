@@ -215,6 +215,16 @@ public sealed class InstallTests : IDisposable
     }
 
     [Fact]
+    public async Task A_seed_that_is_installed_alone_includes_the_client()
+    {
+        await StageAsync("--only", "seed");
+
+        var seed = Path.Combine(_folder, "root/usr/local/lib/clustermonitor/Seed");
+        Assert.True(File.Exists(Path.Combine(seed, "client/Tui")));
+        Assert.True(File.Exists(Path.Combine(seed, "cli/client-commands")));
+    }
+
+    [Fact]
     public async Task An_upgrade_removes_the_commands_and_help_files_of_the_individual_programs()
     {
         var prefix = Path.Combine(_folder, "root/usr/local");

@@ -46,6 +46,26 @@ public sealed class LauncherTests : IDisposable
         Assert.Equal($"{expected} {arguments}".TrimEnd(), await RunAsync($"clustermonitor {arguments}"));
     }
 
+    [Theory]
+    [InlineData("node list --json", "Tui")]
+    [InlineData("--wide --data dir node list", "Tui")]
+    [InlineData("query up", "Tui")]
+    [InlineData("", "Tui")]
+    [InlineData("--help", "Seed")]
+    [InlineData("node", "Seed")]
+    [InlineData("node lis", "Seed")]
+    [InlineData("--wide backup query", "Seed")]
+    public async Task The_client_of_a_seed_runs_the_listed_commands_with_the_config_of_the_seed(string arguments, string expected)
+    {
+        Install("Seed");
+        CreateService();
+        WriteScript("usr/lib/clustermonitor/Seed/cli/client-commands", ":\nnode:list\nquery:*\n");
+        Assert.StartsWith("Seed ", await RunAsync($"clustermonitor {arguments}"), StringComparison.Ordinal);
+
+        WriteScript("usr/lib/clustermonitor/Seed/client/Tui", ProgramStub);
+        Assert.Equal($"{expected} (etc/seed.conf) {arguments}".TrimEnd(), await RunAsync($"clustermonitor {arguments}"));
+    }
+
     [Fact]
     public async Task Finds_programs_under_the_other_prefix()
     {

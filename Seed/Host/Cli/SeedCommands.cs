@@ -27,6 +27,7 @@ internal static class SeedCommands
         DrainCommand.AddTo(seed);
         ConfirmAccessCommand.AddTo(root.GetOrAddGroup("user"));
         TestOutputCommand.AddTo(root.GetOrAddGroup("output"));
+        ClientCommandList.AddTo(root);
         return runner;
     }
 

@@ -131,6 +131,30 @@ public sealed class CommandTreeTests
     }
 
     [Fact]
+    public async Task Every_command_is_the_same_in_the_client_or_is_left_to_the_seed()
+    {
+        var patterns = (await TestCli.RunAsync(["client-commands"])).Output.Split('\n');
+        var clientPaths = CommandHelp.GetAll(ClientCommands.Build(TestCli.CreateContext()).Root.Command).Select(c => c.Path).ToList();
+        Assert.Empty(CommandCatalog.ExtendedBySeed.Except(clientPaths));
+        foreach (var command in CommandHelp.GetAll(BuildTree()).Where(command => command is { IsRunnable: true, Path.Length: > 0 }))
+        {
+            var words = command.Path.Split(' ');
+            var isListed = patterns.Contains($"{words[0]}:{words.ElementAtOrDefault(1)}") || patterns.Contains($"{words[0]}:*");
+            var needsSeed = !clientPaths.Contains(command.Path) || CommandCatalog.ExtendedBySeed.Contains(string.Join(' ', words.Take(2)));
+            Assert.Equal((command.Path, !needsSeed), (command.Path, isListed));
+            if (isListed)
+            {
+                await AssertSameResultAsync([.. words, "--help"]);
+                await AssertSameResultAsync([.. words, "--unknown-option"]);
+            }
+        }
+
+        static async Task AssertSameResultAsync(string[] line) => Assert.Equal(
+            await TestCli.RunAsync(line, environment: LauncherEnvironment),
+            await TestCli.RunAsync(ClientCommands.Build, line, terminalInput: null, LauncherEnvironment));
+    }
+
+    [Fact]
     public async Task The_dashboard_explains_how_to_get_a_seed()
     {
         var (code, _, error) = await TestCli.RunAsync([], environment: LauncherEnvironment);
