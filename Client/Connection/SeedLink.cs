@@ -16,6 +16,9 @@ internal sealed class SeedLink : IAsyncDisposable
     private static readonly TimeSpan HistoryPartTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>A seed that has responded within this time is known to be listening. After a longer pause, it may have stopped.</summary>
+    private static readonly TimeSpan HelloValidity = TimeSpan.FromMilliseconds(100);
+
     private readonly ProgramContext _context;
     private readonly IActorRef _errorTracker;
     private readonly TaskCompletionSource<string> _rejection = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -23,6 +26,7 @@ internal sealed class SeedLink : IAsyncDisposable
     private readonly string _userName;
     private readonly string _addressHint;
     private bool _hasConnected;
+    private long _lastResponseTimestamp;
 
     private SeedLink(ActorSystem system, SeedFailover failover, ProgramContext context, Task renewalTask, string addressHint)
     {
@@ -42,6 +46,8 @@ internal sealed class SeedLink : IAsyncDisposable
     public HostPort Seed => Failover.CurrentSeed;
 
     private string[] StartHints { get; init; } = [];
+
+    private bool HasJustResponded => _lastResponseTimestamp != 0 && _context.Time.GetElapsedTime(_lastResponseTimestamp) < HelloValidity;
 
     /// <summary>
     /// Gets a value indicating whether the seed rejected this client and closed the link. Retries cannot succeed after a rejection.
@@ -198,7 +204,7 @@ internal sealed class SeedLink : IAsyncDisposable
             object? handshakeRejection;
             try
             {
-                handshakeRejection = await HandshakeAsync(HelloTimeout, DefaultTimeout).ConfigureAwait(false);
+                handshakeRejection = HasJustResponded ? null : await HandshakeAsync(HelloTimeout, DefaultTimeout).ConfigureAwait(false);
             }
             catch (AskTimeoutException) when (!_hasConnected)
             {
@@ -215,6 +221,7 @@ internal sealed class SeedLink : IAsyncDisposable
             _hasConnected = true;
             activeTimeout = timeout ?? DefaultTimeout;
             response = handshakeRejection ?? await SendAsync(request, activeTimeout).ConfigureAwait(false);
+            _lastResponseTimestamp = response is QueryRefused ? 0 : _context.Time.GetTimestamp();
         }
         catch (AskTimeoutException)
         {

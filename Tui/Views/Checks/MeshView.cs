@@ -39,7 +39,7 @@ internal sealed class MeshView : IView
 
     public string? GetSelectedNodeId(AppState state) => state.Fleet.FindByName(_pairs.Selected?.From ?? "")?.Id;
 
-    public bool IsReady(AppState state) => _isLoaded;
+    public bool IsReady(AppState state) => _isLoaded || state.LiveFleet.Seed.MeshDisabled;
 
     public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
@@ -68,7 +68,7 @@ internal sealed class MeshView : IView
         if (_pairs.Rows.Count == 0)
         {
             var remedy = state.LiveFleet.Seed.MeshDisabled ? "turn on the mesh setting to use it" : "add a node, and wait 10 s";
-            var text = _isLoaded || state.LiveFleet.Seed.MeshDisabled
+            var text = IsReady(state)
                 ? $"the mesh shows the latency between agents; {remedy}"
                 : $"loading {theme.Ellipsis}";
             Panel.DrawMessage(screen, inner, text, theme);

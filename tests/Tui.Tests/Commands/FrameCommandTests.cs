@@ -22,6 +22,17 @@ public sealed class FrameCommandTests : ViewTestBase
     public async Task A_live_frame_keeps_partial_data() =>
         Assert.Null(await Record.ExceptionAsync(() => LoadUntilTimeoutAsync(new FrameCommand.FrameOptions())));
 
+    [Fact]
+    public void A_frame_does_not_wait_for_a_mesh_that_is_off()
+    {
+        var view = _state.Views.Single(candidate => candidate.Name == "mesh");
+        Assert.False(view.IsReady(_state));
+
+        _state.LiveFleet.Seed.MeshDisabled = true;
+
+        Assert.True(view.IsReady(_state));
+    }
+
     private async Task LoadUntilTimeoutAsync(FrameCommand.FrameOptions options)
     {
         var changes = Channel.CreateUnbounded<Action<AppState>>();
