@@ -176,6 +176,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d160", typeof(ConfigExport), () => ConfigExport.Parser),
         ("d560", typeof(ApplyConfig), () => ApplyConfig.Parser),
         ("d561", typeof(ConfigApplyResult), () => ConfigApplyResult.Parser),
+        ("d562", typeof(ChangeChecks), () => ChangeChecks.Parser),
         ("d165", typeof(ListIncidents), () => ListIncidents.Parser),
         ("d166", typeof(OpenIncident), () => OpenIncident.Parser),
         ("d167", typeof(UpdateIncident), () => UpdateIncident.Parser),

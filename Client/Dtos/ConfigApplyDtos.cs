@@ -38,3 +38,18 @@ internal sealed record KeyChangeDto(string Key, string? Before, string? After)
     public static KeyChangeDto From(ConfigKeyChange change) =>
         new(change.Key, change.HasBefore ? change.Before : null, change.HasAfter ? change.After : null);
 }
+
+/// <param name="Action"><c>pause</c>, <c>resume</c>, <c>label</c> or <c>remove</c>.</param>
+/// <param name="Labels">The labels to set. An empty value removes the label.</param>
+/// <param name="Group">The group to set. An empty value removes the group.</param>
+internal sealed record ChangeChecksRequest(string[]? Names, string? Action, Dictionary<string, string>? Labels, string? Group);
+
+/// <param name="Changed">The names of the changed or removed checks.</param>
+/// <param name="Errors">The reason for each check that could not be changed, by name.</param>
+internal sealed record ChangedChecksDto(IEnumerable<string> Changed, Dictionary<string, string> Errors, IEnumerable<string> Warnings)
+{
+    public static ChangedChecksDto From(ConfigApplyResult result) => new(
+        result.Changes.Select(change => change.Name),
+        result.Errors.ToDictionary(error => error.Name, error => error.Refusal.Text),
+        result.Warnings);
+}

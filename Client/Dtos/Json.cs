@@ -122,6 +122,8 @@ internal static class Json
 [JsonSerializable(typeof(IEnumerable<ConfigItemDto>))]
 [JsonSerializable(typeof(ConfigResultDto))]
 [JsonSerializable(typeof(ConfigApplyResultDto))]
+[JsonSerializable(typeof(ChangeChecksRequest))]
+[JsonSerializable(typeof(ChangedChecksDto))]
 [JsonSerializable(typeof(EmptyRequest))]
 [JsonSerializable(typeof(ReasonRequest))]
 [JsonSerializable(typeof(DurationRequest))]

@@ -45,6 +45,10 @@ internal static class CommandDescriptions
         _ => null,
     };
 
+    /// <summary>Describes a request that fails as a whole. Otherwise, each check has its own event.</summary>
+    public static AuditEvent Describe(ChangeChecks request) => new(
+        request.Action == CheckAction.Remove ? "config.delete" : "config.set", request.Names is [var name] ? $"checks/{name}" : "checks");
+
     public static AuditEvent Describe(LabelNodes request) => new(
         "node.label",
         string.Join(',', request.Nodes),
@@ -101,6 +105,7 @@ internal static class CommandDescriptions
         PutConfig r => new("config.set", $"{r.Kind}/{r.Name}", "dry run"),
         DeleteConfig r => new("config.delete", $"{r.Kind}/{r.Name}", "dry run"),
         ApplyConfig => new("config.apply", "", "dry run"),
+        ChangeChecks r => Describe(r) with { Detail = "dry run" },
         ImportConfig r => new("config.import", r.Format, "dry run"),
         KumaDatabasePart => new("config.import", "uptime-kuma", "upload"),
         RenameNode r => new("node.rename", r.Node, "dry run"),

@@ -15,12 +15,19 @@ internal static class CommandOutcomes
         {
             ConfigResult { IsUnchanged: true } or CommandSucceeded { IsUnchanged: true } => [],
             ImportReport { Entries.Count: > 0 } report when report.Entries.All(entry => entry.Change == "unchanged") => [],
-            ConfigApplyResult { Errors: [var error, ..] } => [DescribeFailure(auditEvent, error, findKind)],
-            ConfigApplyResult result => [.. result.Changes.Select(change => TakeEvent(auditEvent, change, findKind))],
+            ConfigApplyResult result =>
+            [
+                .. result.Changes.Select(change => TakeEvent(auditEvent, request, change, findKind)),
+                .. SelectAuditedErrors(request, result).Select(error => DescribeFailure(auditEvent, error, findKind)),
+            ],
             _ => [Complete(auditEvent, request, response, item)],
         };
 
     private static bool IsAdminOnly(IConfigKind? kind) => kind?.ReadPermission.HasFlag(Permission.Administer) == true;
+
+    /// <summary>A check that does not exist is not an attempted change. A rejected file is one.</summary>
+    private static IEnumerable<ConfigApplyError> SelectAuditedErrors(IMessage request, ConfigApplyResult result) =>
+        request is ChangeChecks ? result.Errors.Where(error => error.Refusal.Reason != QueryRefusal.NotFound) : result.Errors.Take(1);
 
     private static AuditEvent DescribeFailure(AuditEvent auditEvent, ConfigApplyError error, Func<string, IConfigKind?> findKind) =>
         auditEvent with
@@ -32,13 +39,18 @@ internal static class CommandOutcomes
         };
 
     /// <summary>Removes the detail from the change, because a scoped caller must not see all of it.</summary>
-    private static AuditEvent TakeEvent(AuditEvent auditEvent, AppliedChange change, Func<string, IConfigKind?> findKind)
+    private static AuditEvent TakeEvent(AuditEvent auditEvent, IMessage request, AppliedChange change, Func<string, IConfigKind?> findKind)
     {
         var detail = change.AuditDetail;
         change.AuditDetail = "";
         return auditEvent with
         {
-            Action = change.Type == AppliedChangeType.Deleted ? "config.delete" : "config.set",
+            Action = request switch
+            {
+                ChangeChecks { Action: CheckAction.Pause } => "config.pause",
+                ChangeChecks { Action: CheckAction.Resume } => "config.resume",
+                _ => change.Type == AppliedChangeType.Deleted ? "config.delete" : "config.set",
+            },
             Target = $"{change.Kind}/{change.Name}",
             Detail = detail,
             IsAdminOnly = IsAdminOnly(findKind(change.Kind)),

@@ -111,6 +111,8 @@ internal static class RequestCatalog
         // The handler checks the permissions of each kind.
         Command<ApplyConfig>(
             Configure, RequestTarget.Local, r => r.DryRun ? null : new("config.apply", ""), ConfigApplyScopeRules.ApplyAsync),
+        Command<ChangeChecks>(
+            Configure, RequestTarget.Local, r => r.DryRun ? null : CommandDescriptions.Describe(r), ConfigApplyScopeRules.ApplyAsync),
         Query<KumaDatabasePart>(Configure, RequestTarget.Local),
         Command<RenderReport>(
             r => r.HasReceiver ? Configure : Read, RequestTarget.Local, r => r.HasReceiver ? new("report.send", r.Receiver) : null),

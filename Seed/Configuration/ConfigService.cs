@@ -259,11 +259,8 @@ internal sealed class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore 
             && ConfigJson.Serialize(before.WithoutEnabledKey()) == ConfigJson.Serialize(after.WithoutEnabledKey());
     }
 
-    private static ConfigError CreateNotFoundError(IConfigKind kind, string name, ConfigSnapshot snapshot)
-    {
-        var detail = "not found" + SpellingSuggester.FormatHint(name, GetNames(kind, kind.GetFileEntries(snapshot), snapshot));
-        return new ConfigError(QueryRefusal.NotFound, $"{kind.Name}/{FreeTextTruncator.Truncate(name)} {detail}") { Detail = detail };
-    }
+    private static ConfigError CreateNotFoundError(IConfigKind kind, string name, ConfigSnapshot snapshot) =>
+        EntryValidator.CreateNotFoundError(kind.Name, name, GetNames(kind, kind.GetFileEntries(snapshot), snapshot));
 
     /// <param name="prepare">Prepares the change from the current entry (null if there is none) and the current snapshot.</param>
     private ConfigResult Change(

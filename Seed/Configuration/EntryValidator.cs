@@ -89,6 +89,13 @@ internal static class EntryValidator
         }
     }
 
+    /// <param name="candidates">The names to suggest for a misspelling.</param>
+    public static ConfigError CreateNotFoundError(string kindName, string name, IEnumerable<string> candidates)
+    {
+        var detail = "not found" + SpellingSuggester.FormatHint(name, candidates);
+        return new ConfigError(QueryRefusal.NotFound, $"{kindName}/{FreeTextTruncator.Truncate(name)} {detail}") { Detail = detail };
+    }
+
     public static void EnsureNotInFile(IConfigKind kind, ConfigItem? current)
     {
         if (current is { Source: ConfigItemSource.File })

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
+using ClusterMonitor.Seed.Configuration.Applying;
 
 namespace ClusterMonitor.Seed.Api.Scopes;
 
@@ -20,7 +21,7 @@ internal static class ConfigApplyScopeRules
 
     public static async Task<IMessage> ApplyAsync(ApplyConfig request, ScopeContext context)
     {
-        var scoped = new ApplyConfig { DryRun = request.DryRun, User = request.User };
+        var scoped = new ApplyConfig { DryRun = request.DryRun, User = request.User, SkipRejected = request.SkipRejected };
         var collector = context.WithInterceptor(inner => Collect(inner, scoped));
         List<ConfigApplyError> errors = [];
         List<DeleteConfig> deletions = [.. request.Deletions];
@@ -44,9 +45,9 @@ internal static class ConfigApplyScopeRules
             AddError(deletion.Kind, deletion.Name, await ConfigScopeRules.ApplyAsync(deletion, collector).ConfigureAwait(false));
         }
 
-        return errors.Count > 0
+        return errors.Count > 0 && !request.SkipRejected
             ? ConfigDocument.CreateFailure(errors)
-            : await context.SendAsync<ConfigApplyResult>(scoped, Filter).ConfigureAwait(false);
+            : await context.SendAsync<ConfigApplyResult>(scoped, result => Filter(result, errors)).ConfigureAwait(false);
 
         void AddError(string kind, string name, IMessage response)
         {
@@ -55,6 +56,19 @@ internal static class ConfigApplyScopeRules
                 errors.Add(new ConfigApplyError { Kind = kind, Name = name, Refusal = refusal });
             }
         }
+    }
+
+    public static async Task<IMessage> ApplyAsync(ChangeChecks request, ScopeContext context)
+    {
+        var batch = new CheckBatch(request);
+        foreach (var name in batch.Names)
+        {
+            var query = new GetConfig { Kind = ChecksFile.Kind, Name = name };
+            batch.Add(name, await ConfigScopeRules.ApplyAsync(query, context).ConfigureAwait(false));
+        }
+
+        var response = await ApplyAsync(batch.Transaction, context).ConfigureAwait(false);
+        return response is ConfigApplyResult result ? batch.Complete(result) : response;
     }
 
     /// <summary>Adds a change that the scope rules have accepted to the transaction. Returns null for other requests.</summary>
@@ -74,8 +88,11 @@ internal static class ConfigApplyScopeRules
     }
 
     /// <summary>Warnings and the previous locations of a check can name hidden checks and nodes.</summary>
-    private static ConfigApplyResult Filter(ConfigApplyResult result)
+    /// <param name="skipped">The errors of the entries that the scope rules have left out.</param>
+    private static ConfigApplyResult Filter(ConfigApplyResult result, List<ConfigApplyError> skipped)
     {
+        result.Errors.Add(skipped);
+        result.ErrorCount += skipped.Count;
         result.Warnings.Clear();
         foreach (var change in result.Changes.Where(change => change.Kind == ChecksFile.Kind))
         {

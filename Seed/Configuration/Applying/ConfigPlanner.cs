@@ -25,9 +25,10 @@ internal sealed class ConfigPlanner(Func<string, IConfigKind> getKind, ConfigSna
             .. request.Entries.Select(entry => entry.Kind).Union(request.Deletions.Select(entry => entry.Kind)).Union(request.PruneKinds),
         ];
         var errors = kindNames.Select(kind => Try(kind, "", () => EnsureApplicable(kind))).OfType<ConfigApplyError>().ToList();
+        List<ConfigApplyError> skipped = [];
         if (errors.Count == 0)
         {
-            errors = Run(CreateSteps(request));
+            (request.SkipRejected ? skipped : errors).AddRange(Run(CreateSteps(request)));
         }
 
         if (errors.Count == 0 && _changes.Count > 0)
@@ -35,7 +36,7 @@ internal sealed class ConfigPlanner(Func<string, IConfigKind> getKind, ConfigSna
             errors = [.. ConfigKindCatalog.Writable.Select(getKind).SelectMany(FindErrorsInResult)];
         }
 
-        return errors.Count > 0 ? new([], ConfigDocument.CreateFailure(errors)) : new(_changes, CreateResult(request));
+        return errors.Count > 0 ? new([], ConfigDocument.CreateFailure(errors)) : new(_changes, CreateResult(request, skipped));
     }
 
     private static ConfigApplyError? Try(string kind, string name, Action action)
@@ -179,6 +180,7 @@ internal sealed class ConfigPlanner(Func<string, IConfigKind> getKind, ConfigSna
     {
         if (_snapshot.Find(kind.Name, name) is null)
         {
+            EnsureNotInFile(kind, ConfigItemBuilder.Find(kind, name, _snapshot));
             return null;
         }
 
@@ -208,7 +210,7 @@ internal sealed class ConfigPlanner(Func<string, IConfigKind> getKind, ConfigSna
         }
     }
 
-    private ConfigApplyResult CreateResult(ApplyConfig request)
+    private ConfigApplyResult CreateResult(ApplyConfig request, List<ConfigApplyError> skipped)
     {
         var changes = ConfigPlan.ListChanges(_changes, getKind, _initial, _snapshot, request.DryRun);
         var changesByKey = changes.ToDictionary(change => (change.Kind, change.Name));
@@ -223,10 +225,14 @@ internal sealed class ConfigPlanner(Func<string, IConfigKind> getKind, ConfigSna
         var warnings = _completed.SelectMany(
             done => GetWarnings(done.Step, done.Prepared), (done, text) => $"{done.Step.Kind.Name}/{done.Step.Name}: {text}");
         warnings = warnings.Concat(StatusPageReferences.GetWarnings(getKind(ChecksFile.Kind), _initial, _snapshot));
+        var rejected = skipped.Select(error => (error.Kind, error.Name)).ToHashSet();
         var result = new ConfigApplyResult
         {
+            Errors = { skipped },
+            ErrorCount = skipped.Count,
             Changes = { changes },
-            UnchangedCount = request.Entries.Count(entry => !changesByKey.ContainsKey((entry.Kind, entry.Name))),
+            UnchangedCount = request.Entries.Select(entry => (entry.Kind, entry.Name))
+                .Count(key => !changesByKey.ContainsKey(key) && !rejected.Contains(key)),
             Warnings = { warnings.Take(MaxWarnings + 1) },
         };
         if (result.Warnings.Count > MaxWarnings)

@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerting;
 using ClusterMonitor.Seed.Alerting.Alerts.Rules;
 using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Configuration;
+using ClusterMonitor.Seed.Configuration.Applying;
 using ClusterMonitor.Seed.Configuration.Import;
 using ClusterMonitor.Seed.Configuration.Kinds;
 using ClusterMonitor.Seed.ControlPlane.Auth;
@@ -65,6 +66,7 @@ internal static class ConfigServiceCollectionExtensions
             .AddHandler<ConfigService, DeleteConfig>((service, request, caller) => service.Delete(request, caller))
             .AddRequestHandler<ApplyConfig>((provider, request, caller) => provider.GetRequiredService<RuleRequestHandler>()
                 .ApplyAsync(request, provider.GetRequiredService<ConfigService>(), caller))
+            .AddHandler<ConfigService, ChangeChecks>(CheckBatch.Apply)
             .AddSingleton<IConfigKind, BoardsKind>()
             .AddSingleton<LateSampleSignal>()
             .AddSingleton(provider => new BoardRequestHandler(

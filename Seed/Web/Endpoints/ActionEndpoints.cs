@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.ControlPlane.Auth;
 using Microsoft.AspNetCore.Builder;
+using static ClusterMonitor.Seed.Web.Endpoints.ApiRequest;
 
 namespace ClusterMonitor.Seed.Web.Endpoints;
 
@@ -135,9 +136,6 @@ internal static class ActionEndpoints
         var error = OptionValidators.ValidatePositiveDuration(text);
         return error is null ? waitMs : throw UserError.ForField("wait", error);
     }
-
-    private static IEnumerable<string> RejectNulls(string field, IEnumerable<string?>? values) =>
-        (values ?? []).Select(value => value ?? throw new UserError($"\"{field}\" must contain only strings"));
 
     private static async Task<OutputDto> StartActionAsync(ApiRequest request, RunActionRequest body)
     {

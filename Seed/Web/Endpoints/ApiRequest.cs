@@ -43,6 +43,10 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
             ? (long)duration.TotalMilliseconds
             : throw UserError.ForField(field, HoconUnits.GetMissingUnitError(text ?? "") ?? "must be a duration such as 30m or 2h");
 
+    /// <param name="field">The name of the JSON field, for the error message.</param>
+    public static IEnumerable<string> RejectNulls(string field, IEnumerable<string?>? values) =>
+        (values ?? []).Select(value => value ?? throw new UserError($"\"{field}\" must contain only strings"));
+
     /// <summary>Returns the value of a query parameter, or an empty string if the parameter is absent.</summary>
     /// <exception cref="UsageError">The parameter is repeated.</exception>
     public string GetQueryValue(string name) => context.Request.Query[name] is { Count: <= 1 } value

@@ -227,6 +227,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             "Remove a recurring maintenance schedule",
             (name, _, userName) => new SaveMaintenance { Name = name, User = userName });
         ActionEndpoints.Map(routes);
+        CheckChangeEndpoints.Map(routes);
         LogEndpoints.Map(routes);
         ReceiverEndpoints.Map(routes);
         accounts.Map(routes);

@@ -38,8 +38,8 @@ internal static class CheckCommands
         verbs.Add("clone", "Copy a check, except for its secrets", [verbs.Name, newName, verbs.Settings, verbs.DryRun], session =>
             CloneAsync(session, verbs.GetName(session), session.Run.Arguments.GetRequiredValue(newName), verbs.ParseSettings(session)));
         selection.AddLabel();
-        selection.AddSwitch("pause", "Pause checks without deleting their history", CheckChange.Pause);
-        selection.AddSwitch("resume", "Resume paused checks", CheckChange.Resume);
+        selection.AddSwitch("pause", "Pause checks without deleting their history", CheckAction.Pause);
+        selection.AddSwitch("resume", "Resume paused checks", CheckAction.Resume);
         verbs.Add("replace-url", "Generate a new URL for a push check and revoke the old URL", [verbs.Name], async session =>
             session.Print((await GetPushUrlAsync(session, verbs.GetName(session), replace: true).ConfigureAwait(false)).Url));
         verbs.Add("test", "Run a check once from each location and show the timing of each phase", [verbs.Name], async session =>

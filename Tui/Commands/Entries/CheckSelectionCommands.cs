@@ -37,12 +37,12 @@ internal sealed class CheckSelectionCommands(EntryVerbs verbs)
         return (frame, paused.FindAll(filter.Matches));
     }
 
-    public void AddSwitch(string verb, string description, CheckChange change) =>
-        verbs.Add(verb, description, [_names, Filter, verbs.DryRun], session => ApplyAsync(session, GetNames(session), change));
+    public void AddSwitch(string verb, string description, CheckAction action) => verbs.Add(
+        verb, description, [_names, Filter, verbs.DryRun], session => ApplyAsync(session, GetNames(session), new() { Action = action }));
 
     public void AddRemove() => verbs.Add("remove", "Remove checks", [_names, Filter, _yes, verbs.DryRun], session =>
         session.Run.Arguments.GetValue(Filter) is null || session.IsDryRun || session.Run.Arguments.GetValue(_yes)
-            ? ApplyAsync(session, GetNames(session), CheckChange.Remove)
+            ? ApplyAsync(session, GetNames(session), new() { Action = CheckAction.Remove })
             : throw new UsageError("add --dry-run to list the matching checks, or --yes to remove them"));
 
     public void AddLabel()
@@ -61,15 +61,68 @@ internal sealed class CheckSelectionCommands(EntryVerbs verbs)
                 ? isLabel[true].Select(CheckChange.ValidateLabel).FirstOrDefault(text => text is not null)
                 : "must be KEY=VALUE, such as team=web";
             return error is null
-                ? ApplyAsync(session, [.. isLabel[false]], CheckChange.Label([.. isLabel[true]], newGroup))
+                ? ApplyAsync(session, [.. isLabel[false]], CheckChange.Label(isLabel[true], newGroup))
                 : throw new UsageError($"a label {error}");
         });
+    }
+
+    /// <param name="change">Null if the check already had the requested settings.</param>
+    private static string DescribeOutcome(ChangeChecks request, string name, AppliedChange? change)
+    {
+        var verb = CheckChange.GetParticiple(request.Action);
+        if (request.Action == CheckAction.Remove)
+        {
+            var result = new ConfigResult();
+            if (change is { File.Length: > 0 })
+            {
+                result.Item = new ConfigItem { Source = ConfigItemSource.File, File = change.File };
+            }
+
+            return EntrySession.DescribeDeletion($"check {name}", result, request.DryRun, verb);
+        }
+
+        var prefix = request.DryRun && request.Names.Count > 1 ? $"{name}: " : "";
+        if (change is null)
+        {
+            return $"{prefix}The check {name} is unchanged";
+        }
+
+        return request.DryRun ? prefix + EntrySession.ValidChangeText : $"{verb} check {name}";
+    }
+
+    private static int Report(EntrySession session, ChangeChecks request, ConfigApplyResult result)
+    {
+        if (request.Names.Count == 1 && result.Errors is [var only])
+        {
+            throw session.CreateError(only.Name, only.Refusal);
+        }
+
+        foreach (var warning in result.Warnings)
+        {
+            session.Run.Context.WriteError($"warning: {warning}");
+        }
+
+        var errors = result.Errors.ToDictionary(error => error.Name, error => error.Refusal);
+        var changes = result.Changes.ToDictionary(change => change.Name);
+        foreach (var name in request.Names)
+        {
+            if (errors.TryGetValue(name, out var rejection))
+            {
+                session.Run.Context.WriteError($"{name}: {session.CreateError(name, rejection).Message}");
+            }
+            else
+            {
+                session.Run.Report(DescribeOutcome(request, name, changes.GetValueOrDefault(name)));
+            }
+        }
+
+        return errors.Count == 0 ? ExitCodes.Success : ExitCodes.Failure;
     }
 
     private string[] GetNames(EntrySession session) => session.Run.Arguments.GetValue(_names) ?? [];
 
     /// <summary>A check that cannot be changed is reported, and does not stop the others.</summary>
-    private async Task<int> ApplyAsync(EntrySession session, string[] names, CheckChange change)
+    private async Task<int> ApplyAsync(EntrySession session, string[] names, ChangeChecks request)
     {
         var filter = session.Run.Arguments.GetValue(Filter);
         if (string.IsNullOrWhiteSpace(filter) == (names.Length == 0))
@@ -83,28 +136,15 @@ internal sealed class CheckSelectionCommands(EntryVerbs verbs)
             names = [.. frame.Checks.Concat(paused).Select(check => check.Name)];
         }
 
-        var exitCode = names.Length > 0 ? ExitCodes.Success : throw new UserError(FormatNoMatch(filter!));
-        foreach (var name in names.Distinct())
+        if (names.Length == 0)
         {
-            try
-            {
-                var entry = await session.GetAsync(name).ConfigureAwait(false);
-                if (session.IsDryRun && names.Length > 1 && change != CheckChange.Remove)
-                {
-                    await session.Run.Context.Out.WriteAsync($"{name}: ").ConfigureAwait(false);
-                }
-
-                await (change.Apply(entry.OwnSettings) is { } body
-                    ? session.ReplaceAsync(entry, body, $"{change.Verb} check {name}")
-                    : session.RemoveAsync(name)).ConfigureAwait(false);
-            }
-            catch (UserError e) when (names.Length > 1)
-            {
-                session.Run.Context.WriteError($"{name}: {e.Message}");
-                exitCode = ExitCodes.Failure;
-            }
+            throw new UserError(FormatNoMatch(filter!));
         }
 
-        return exitCode;
+        request.Names.Add(names.Distinct());
+        request.DryRun = session.IsDryRun;
+        request.User = session.UserName;
+        var result = await session.Link.AskAsync<ConfigApplyResult>(request, ConfigDocument.ApplyTimeout).ConfigureAwait(false);
+        return Report(session, request, result);
     }
 }

@@ -6,6 +6,8 @@ namespace ClusterMonitor.Tui.Commands.Entries;
 /// <summary>Reads and changes the entries of one kind during a command, and reports the outcome of each change.</summary>
 internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool isDryRun) : IAsyncDisposable
 {
+    public const string ValidChangeText = "The change is valid (dry run)";
+
     /// <summary>Must exceed the database timeout so that database errors are reported instead of a request timeout.</summary>
     private static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(30);
 
@@ -24,7 +26,7 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
     /// <param name="conflictText">The error to report if the precondition fails, or null to report the seed's error.</param>
     public static async Task<ConfigResult> ChangeAsync(CommandInvocation run, SeedLink link, object request, string? conflictText = null)
     {
-        var result = await SendAsync(run, link, request, conflictText).ConfigureAwait(false);
+        var result = await SendAsync(link, request, conflictText).ConfigureAwait(false);
         await PrintWarningsAsync(run, link, request, result).ConfigureAwait(false);
         return result;
     }
@@ -70,7 +72,7 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
 
     /// <summary>Throws the error that <see cref="AddAsync"/> would throw, without storing the entry or printing warnings.</summary>
     public Task ValidateAddAsync(string name, HoconObject body) =>
-        SendAsync(run, Link, CreatePut(name, body, new() { IfNoneMatch = { "*" } }, dryRun: true), FormatAlreadyExists(name));
+        SendAsync(Link, CreatePut(name, body, new() { IfNoneMatch = { "*" } }, dryRun: true), FormatAlreadyExists(name));
 
     public async Task<int> AddAsync(string name, HoconObject body)
     {
@@ -92,8 +94,7 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
             object request = isDefault && entry.Item.Source == ConfigItemSource.Store
                 ? new DeleteConfig { Kind = kind.Name, Name = name, Precondition = precondition, DryRun = isDryRun, User = UserName }
                 : CreatePut(name, body, precondition, isDryRun);
-            var result = await ChangeAsync(run, Link, request, $"someone else has just changed {kind.Noun} {name}; review it and retry")
-                .ConfigureAwait(false);
+            var result = await ChangeAsync(run, Link, request, FormatConflict(name)).ConfigureAwait(false);
             if (!result.IsUnchanged)
             {
                 return PrintOutcome(confirmation);
@@ -151,16 +152,23 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
 
     public ValueTask DisposeAsync() => _link?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    private static async Task<ConfigResult> SendAsync(CommandInvocation run, SeedLink link, object request, string? conflictText) =>
-        await link.AskAsync<ConfigResult>(request, ChangeTimeout, rejection => rejection.Reason switch
-        {
-            QueryRefusal.PreconditionFailed when conflictText is not null => new UserError(conflictText),
-            QueryRefusal.Unspecified => new UsageError(
-                rejection.Text.Contains(rejection.Field, StringComparison.Ordinal)
-                    ? rejection.Text
-                    : $"{rejection.Field}: {rejection.Text}"),
-            _ => null,
-        }).ConfigureAwait(false);
+    /// <summary>Returns the error for a rejected change to an existing entry.</summary>
+    public UserError CreateError(string name, QueryRefused rejection) => rejection.Reason == QueryRefusal.NotFound
+        ? CreateNotFoundError(name, rejection)
+        : MapRejection(rejection, FormatConflict(name)) ?? new UserError(rejection.Text);
+
+    private static Task<ConfigResult> SendAsync(SeedLink link, object request, string? conflictText) =>
+        link.AskAsync<ConfigResult>(request, ChangeTimeout, rejection => MapRejection(rejection, conflictText));
+
+    private static UserError? MapRejection(QueryRefused rejection, string? conflictText) => rejection.Reason switch
+    {
+        QueryRefusal.PreconditionFailed when conflictText is not null => new UserError(conflictText),
+        QueryRefusal.Unspecified => new UsageError(
+            rejection.Text.Contains(rejection.Field, StringComparison.Ordinal) ? rejection.Text : $"{rejection.Field}: {rejection.Text}"),
+        _ => null,
+    };
+
+    private string FormatConflict(string name) => $"someone else has just changed {kind.Noun} {name}; review it and retry";
 
     private PutConfig CreatePut(string name, HoconObject body, ConfigPrecondition precondition, bool dryRun) => new()
     {
@@ -186,5 +194,5 @@ internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool i
             + $"run `{CliProgram.Name} {kind.Command} edit {ShellQuoting.QuoteIfNeeded(name)} KEY=VALUE` to change it, "
             + "or choose a different name";
 
-    private int PrintOutcome(string text) => run.Report(isDryRun ? "The change is valid (dry run)" : text);
+    private int PrintOutcome(string text) => run.Report(isDryRun ? ValidChangeText : text);
 }

@@ -333,7 +333,7 @@ internal sealed class ChecksView : IView, IEntryList
     }
 
     private void Label(AppState state, string _) =>
-        state.Form = EntrySelectionForm.ForCheckLabels([.. _list.MarkedOrSelected.Select(check => check.Name)]);
+        state.Form = CheckSelectionForm.ForLabels([.. _list.MarkedOrSelected.Select(check => check.Name)]);
 
     private void Mute(AppState state, string _) => MutePrompt.Show(state, [.. _list.MarkedOrSelected.Select(check => check.Name)]);
 

@@ -40,6 +40,8 @@ internal sealed partial class FakeApiRouter
             Nodes = { new RetiredNode { NodeId = "id-9", Name = "web-9", FirstSeenMs = 1_000, LastSeenMs = 2_000, RetiredMs = 3_000 } },
         });
         ReplyTo<RenameNode>(new CommandSucceeded { Text = "Renamed web-1 to db-1", Warnings = { "users/ann selects web-1 but not db-1" } });
+        var notFound = new ConfigApplyError { Kind = "checks", Name = "blog", Refusal = new() { Text = "checks/blog not found" } };
+        ReplyTo<ChangeChecks>(new ConfigApplyResult { Changes = { new AppliedChange { Name = "shop" } }, Errors = { notFound } });
         ReplyTo<LabelNodes>(new CommandSucceeded { Text = "Updated the labels of 1 node: web-1" });
     }
 }

@@ -55,15 +55,15 @@ public sealed class SettingsTests : ViewTestBase
     }
 
     [Fact]
-    public void Marked_checks_are_changed_one_by_one_and_failures_are_listed()
+    public void Marked_checks_are_changed_in_one_request_and_failures_are_listed()
     {
         Open("checks");
         Type("  z");
         _state.Form!.Actions[1].Run(_state);
-        Respond<GetConfig>(new ConfigItem { Name = "api", Revision = "3", Source = ConfigItemSource.Store, Body = """{"ping":"a"}""" });
-        AssertBody("ping = a, enabled = false", Respond<PutConfig>(new ConfigResult()));
-        Respond<GetConfig>(new QueryRefused { Text = "not found" });
+        var error = new ConfigApplyError { Name = "shop", Refusal = new QueryRefused { Text = "not found" } };
+        var request = Respond<ChangeChecks>(new ConfigApplyResult { Errors = { error } });
 
+        Assert.Equal((CheckAction.Pause, "api shop"), (request.Action, string.Join(' ', request.Names)));
         Assert.Equal(("Paused 1 of 2 checks", "shop: not found"), (_state.Form!.Title, _state.Form.Message.Text));
     }
 
