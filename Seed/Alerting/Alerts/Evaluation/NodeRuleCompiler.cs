@@ -17,9 +17,9 @@ internal sealed class NodeRuleCompiler(TransitionLog transitions, Func<AlertKey,
     public RuleSet Rules { get; private set; } = RuleSet.Empty;
 
     /// <summary>The caller must pass the result to <see cref="Update"/> for each node.</summary>
-    public RuleChanges SetRules(RuleSet rules)
+    public RuleChanges SetRules(RuleSet rules, RuleHealth health)
     {
-        var changes = new RuleChanges(Rules, rules);
+        var changes = new RuleChanges(Rules, rules, health);
         Rules = rules;
         if (changes.Names.Count > 0)
         {

@@ -9,9 +9,10 @@ internal sealed class RuleChanges
     private readonly Rule[] _newSeriesRules;
     private readonly Dictionary<(ulong SchemaHash, bool IsDerived), CompiledSchema> _compiled = [];
 
-    public RuleChanges(RuleSet before, RuleSet after)
+    /// <param name="health">A failing rule counts as changed, so that a reload compiles it again.</param>
+    public RuleChanges(RuleSet before, RuleSet after, RuleHealth health)
     {
-        var added = after.Rules.ExceptBy(before.Rules.Select(GetKey), GetKey).ToList();
+        var added = after.Rules.ExceptBy(before.Rules.Where(rule => health.Find(rule.Name) is null).Select(GetKey), GetKey).ToList();
         var changed = before.Rules.ExceptBy(after.Rules.Select(GetKey), GetKey).Concat(added).ToList();
         _newSeriesRules = [.. added.Where(rule => rule.Condition is SeriesCondition)];
         Names = changed.Select(rule => rule.Name).ToHashSet(StringComparer.Ordinal);

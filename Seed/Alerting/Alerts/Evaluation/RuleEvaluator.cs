@@ -176,7 +176,7 @@ internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState, Fai
     /// <summary>Replaces the rules. Rules that keep their name also keep their condition state.</summary>
     public void SetRules(RuleSet rules, ClockReading now)
     {
-        var changes = Compiler.SetRules(rules);
+        var changes = Compiler.SetRules(rules, Health);
         Revision++;
         Health.SetRules(rules, now);
         QueryRules.SetRules(rules, now);
