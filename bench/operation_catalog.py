@@ -226,7 +226,7 @@ SKIPPED = {
         "POST /silences/{name}/end", "POST /checks/{name}/maintenance", "POST /checks/{name}/push-url", "POST /import/{format}",
         "POST /incidents", "POST /incidents/{id}/update", "POST /incidents/{id}/end", "POST /invitations", "POST /join-tokens",
         "DELETE /join-tokens/{name}", "POST /maintenance", "POST /maintenance/{name}/end", "POST /node-labels",
-        "POST /nodes/{name}/maintenance", "POST /nodes/{name}/rename", "POST /receivers/{name}/test",
+        "POST /nodes/{name}/maintenance", "POST /nodes/{name}/rename", "POST /receivers/{name}/test", "POST /check-changes",
     ],
 }
 
