@@ -66,11 +66,12 @@ def install_launcher(deployment: Deployment) -> str:
     if deployment.build.is_baseline:
         return deployment.build.seed
     prefix = Path(deployment.dir, "usr")
-    for target in Path(deployment.build.seed), Path(deployment.build.tui):
-        folder = prefix / "lib/clustermonitor" / target.name
-        (folder / "cli").mkdir(parents=True)
-        (folder / "cli/clustermonitor").touch(0o755)
-        (folder / target.name).symlink_to(target)
+    folder = prefix / "lib/clustermonitor/Seed"
+    (folder / "cli").mkdir(parents=True)
+    (folder / "cli/clustermonitor").touch(0o755)
+    (folder / "cli/client-commands").write_bytes(subprocess.check_output([deployment.build.seed, "client-commands"]))
+    (folder / "Seed").symlink_to(deployment.build.seed)
+    (folder / "client").symlink_to(Path(deployment.build.tui).parent)
     launcher = prefix / "clustermonitor"
     launcher.write_text(re.sub("@[A-Z_]+@", str(prefix), Path(ROOT, "packaging/launcher.sh").read_text()))
     launcher.chmod(0o755)
