@@ -112,8 +112,9 @@ internal sealed class EventsView : IView
         buffer.TryWrite($"{_lines.Rows.Count}", out var length);
         var name = _showsAll ? "all events" : "events";
         var title = _filter.Length > 0 ? $"{name}: {_filter}" : name;
-        var inner = Panel.Draw(screen, area, theme, title, _lines.Rows.Count > 0 ? buffer[..length] : "");
-        Panel.DrawFooter(screen, area, GetTruncationNotice(state.Events), theme.Warning, theme);
+        var listArea = DrawSelectedMark(screen, area, theme);
+        var inner = Panel.Draw(screen, listArea, theme, title, _lines.Rows.Count > 0 ? buffer[..length] : "");
+        Panel.DrawFooter(screen, listArea, GetTruncationNotice(state.Events), theme.Warning, theme);
         if (_lines.Rows.Count == 0)
         {
             var text = !state.Events.IsLoaded ? $"loading {theme.Ellipsis}"
@@ -192,6 +193,28 @@ internal sealed class EventsView : IView
         {
             cell.DrawLabel('!', line.ToLabel, cell.Theme.Error);
         }
+    }
+
+    /// <summary>Shows the full text of a selected mark, which its row and the charts can truncate. Returns the remaining area.</summary>
+    private Rect DrawSelectedMark(Screen screen, Rect area, Theme theme)
+    {
+        const int BorderHeight = 2;
+        var width = area.Width - 4;
+        var maxLines = (area.Height / 2) - BorderHeight;
+        if (_lines.Selected?.NodeEvent?.Event is not { Kind: ChangeEventKind.Mark } mark || width < 1 || maxLines < 1)
+        {
+            return area;
+        }
+
+        var lines = TextWrapper.Wrap(mark.Subject, width, maxLines);
+        var (remaining, panel) = area.SplitTop(area.Height - lines.Count - BorderHeight);
+        var inner = Panel.Draw(screen, panel, theme, "mark", "");
+        foreach (var (i, line) in lines.Index())
+        {
+            screen.DrawField(inner.X + 1, inner.Y + i, line, width, new Style(theme.Text));
+        }
+
+        return remaining;
     }
 
     private void BeginFilter(AppState state) =>

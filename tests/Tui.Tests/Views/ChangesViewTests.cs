@@ -74,6 +74,17 @@ public sealed class ChangesViewTests : ViewTestBase
     }
 
     [Fact]
+    public void The_event_list_shows_the_full_text_of_the_selected_mark()
+    {
+        var subject = $"deploy {string.Join(' ', Enumerable.Repeat("shop", 30))} 2.8.1";
+        var mark = new ChangeEvent { TimeMs = _state.Clock.SeedNowMs, Kind = ChangeEventKind.Mark, Subject = subject, Text = subject };
+        _state.Events.SetNodeEvents(new NodeEventList { Events = { new NodeEvent { Event = mark } } });
+        Type("7/deploy\n");
+
+        Assert.Contains("2.8.1", string.Join('\n', Draw(80, 24)), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void An_event_of_a_check_opens_the_check_at_its_time()
     {
         var firedMs = (_state.Clock.SeedNowMs / 1000 * 1000) - 3_600_000;
