@@ -12,7 +12,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Backtesting;
 internal sealed class AverageReplayer(ThresholdCondition condition, HistoryRangeReader read)
 {
     /// <summary>Returns the time from which the history is needed to fill a window at <paramref name="fromMs"/>.</summary>
-    public static long GetWarmUpStartMs(long fromMs, long windowMs) =>
+    private static long GetWarmUpStartMs(long fromMs, long windowMs) =>
         Math.Max(0, ArchiveIntervals.Floor(fromMs - windowMs, TimeSpan.MillisecondsPerMinute));
 
     /// <summary>Returns the average after each sample or minute in a range. NaN means that it is unavailable.</summary>

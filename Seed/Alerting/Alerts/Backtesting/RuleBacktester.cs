@@ -49,9 +49,10 @@ internal sealed class RuleBacktester(INodeHistory history)
 
         // Align the start to an hour boundary because full hours of data are the fastest to read.
         var fromMs = ArchiveIntervals.Floor(query.FromMs, ArchiveIntervals.HourMs);
-        var readFromMs = AverageReplayer.GetWarmUpStartMs(fromMs, rules.Values.Select(r => r.AverageMs).DefaultIfEmpty().Max());
+
+        // The last hour is read from memory only with all journal runs.
         var resultsByNode = await history.ReadManyAsync(
-            rules.Keys, readFromMs, query.ToMs, node => CreateBacktest(node).Run(), cancellationToken).ConfigureAwait(false);
+            rules.Keys, long.MinValue, long.MaxValue, node => CreateBacktest(node).Run(), cancellationToken).ConfigureAwait(false);
         var answer = ReplayResponseBuilder.Build(rule, query, fromMs, matchingNodes, resultsByNode);
         if (answer is { SeriesTotal: 0, Nodes: > 0, NodesFailed: 0 } && rule.Condition is SeriesCondition)
         {
@@ -63,8 +64,8 @@ internal sealed class RuleBacktester(INodeHistory history)
         var drawn = answer.Series.Where(series => !double.IsNaN(series.Threshold)).ToLookup(series => nodeIds[series.Node]);
         await history.ReadManyAsync(
             [.. drawn.Select(node => node.Key)],
-            readFromMs,
-            query.ToMs,
+            long.MinValue,
+            long.MaxValue,
             node => CreateBacktest(node).AddValues([.. drawn[node.NodeId]]),
             cancellationToken).ConfigureAwait(false);
         return answer;
