@@ -138,6 +138,10 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
         ? (DiskUsageMetric, metric.Attribute(MountpointAttribute) ?? "")
         : (metric.Name, string.Join('\n', metric.Attributes.Select(a => $"{a.Key}={a.Value}")));
 
-    private static Func<MetricSchema, int[]> CreateColumnSelector((string, string) key) => schema =>
-        [.. Enumerable.Range(0, schema.Count).Where(c => GetSeriesKey(schema.Descriptors[c]) == key).Take(1)];
+    private static Func<MetricSchema, int[]> CreateColumnSelector((string Name, string Attributes) key) => schema =>
+    [
+        .. Enumerable.Range(0, schema.Count)
+            .Where(c => schema.Descriptors[c].Name == key.Name && GetSeriesKey(schema.Descriptors[c]) == key)
+            .Take(1),
+    ];
 }

@@ -160,10 +160,11 @@ internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerie
 
         var labelSets = new HashSet<LabelSet>();
         var strings = new HashSet<string>(StringComparer.Ordinal);
+        SeriesTarget? lastTarget = null;
         Action<SeriesTarget, MappedSeries> visit = request.Operation switch
         {
             PromQLOperation.Series => (target, series) => context.AddSeries(labelSets.Add(target.GetLabels(series)) ? 1 : 0),
-            PromQLOperation.LabelNames => (target, series) => strings.UnionWith(target.EnumerateLabels(series).Select(pair => pair.Key)),
+            PromQLOperation.LabelNames => AddLabelNames,
             PromQLOperation.LabelValues => (target, series) => strings.Add(target.GetLabel(series, request.Label)),
             PromQLOperation.Metadata => AddMetadata,
             PromQLOperation.Catalog => AddCatalogEntry,
@@ -189,6 +190,22 @@ internal sealed class PromQLRequestExecutor(PromQLRequest request, HistoryQuerie
         if (request.Operation is not (PromQLOperation.Metadata or PromQLOperation.Catalog))
         {
             _result.Strings.Add(Truncate([.. strings.Where(text => text.Length > 0).Order(StringComparer.Ordinal)]));
+        }
+
+        void AddLabelNames(SeriesTarget target, MappedSeries series)
+        {
+            // Most series add nothing, and merging their labels with those of the node would take most of the time.
+            var mayAddNames = target != lastTarget || series.NodeNameLabel is not null;
+            foreach (var (name, _) in series.Labels.Pairs)
+            {
+                mayAddNames |= !strings.Contains(name) || target.Labels[name].Length > 0;
+            }
+
+            if (mayAddNames)
+            {
+                strings.UnionWith(target.EnumerateLabels(series).Select(pair => pair.Key));
+                lastTarget = target;
+            }
         }
 
         void AddCatalogEntry(SeriesTarget target, MappedSeries series)

@@ -225,6 +225,18 @@ internal static class NodeExporterAliases
         let isFilesystemType = attribute.Key == "type" && metric.Name.StartsWith("system.filesystem.", StringComparison.Ordinal)
         select isFilesystemType ? KeyValuePair.Create("fstype", attribute.Value) : attribute);
 
-    private static IEnumerable<(int Index, MetricDescriptor Item)> FindColumns(MetricSchema schema, string metric) =>
-        schema.Descriptors.Index().Where(column => column.Item.Name == metric);
+    /// <summary>Listings try every alias on few columns. LINQ operators do no work on an empty array.</summary>
+    private static (int Index, MetricDescriptor Item)[] FindColumns(MetricSchema schema, string metric)
+    {
+        List<(int, MetricDescriptor)>? columns = null;
+        for (var i = 0; i < schema.Count; i++)
+        {
+            if (schema.Descriptors[i].Name == metric)
+            {
+                (columns ??= []).Add((i, schema.Descriptors[i]));
+            }
+        }
+
+        return columns?.ToArray() ?? [];
+    }
 }

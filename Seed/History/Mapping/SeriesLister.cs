@@ -35,9 +35,11 @@ internal sealed class SeriesLister(IReadOnlyList<ImmutableArray<LabelMatcher>> s
         List<MappedSeries> matches = [];
         foreach (var group in Split(schema))
         {
-            foreach (var (matchers, series) in selectors.Zip(GetSeries(group)))
+            var series = GetSeries(group);
+            for (var i = 0; i < series.Length; i++)
             {
-                matches.AddRange(series.Where(candidate => target.Matches(candidate, matchers)));
+                var matchers = selectors[i];
+                matches.AddRange(matchers.IsEmpty ? series[i] : series[i].Where(candidate => target.Matches(candidate, matchers)));
             }
         }
 
@@ -49,20 +51,20 @@ internal sealed class SeriesLister(IReadOnlyList<ImmutableArray<LabelMatcher>> s
     {
         var groups = new Dictionary<string, List<MetricDescriptor>>(StringComparer.Ordinal);
         var groupsByKey = groups.GetAlternateLookup<ReadOnlySpan<char>>();
-        foreach (var (column, metric) in schema.Descriptors.Index())
+        for (var column = 0; column < schema.Count; column++)
         {
             if (schema.Rates.IsRate(column))
             {
                 continue;
             }
 
-            var key = GetGroupKey(metric);
+            var key = GetGroupKey(schema.Descriptors[column]);
             if (!groupsByKey.TryGetValue(key, out var group))
             {
                 groupsByKey[key] = group = [];
             }
 
-            group.Add(metric);
+            group.Add(schema.Descriptors[column]);
         }
 
         return groups.Values.DefaultIfEmpty([]);
