@@ -109,6 +109,7 @@ class Deployment(Cluster):
         threading.Thread(target=self.mock.serve_forever, daemon=True).start()
         self.config = os.path.join(self.dir, "seed.conf")
         settings = f"host = {self.host}, port = {self.port}, web.port = {self.web_port}, agent = off, mesh = off"
+        settings += ", history.compact-after = 30m"  # Runs start late in an hour, and must end before it is compacted.
         Path(self.config).write_text(f'monitor.data = "{self.data}"\nmonitor.seed {{ {settings} }}\n')
 
     def __exit__(self, *details: object) -> None:

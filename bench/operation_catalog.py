@@ -114,9 +114,9 @@ READ_ROUTES = [
     *get("rule-form/clear?threshold=90&clear=87&new-threshold=95", "rule-form/duration", "rule-form/metric?name=$full_metric"),
     *get("rule-form/error-ratio?requests=requests_total&errors=status%3D500", "rule-form/name", "units"),
     *get("status-pages/preview?nodes=light-*"),
-    *each(post("backtest", {"name": "$rule", "since": "1h"})),
+    *each(post("backtest", {"name": "draft", "rule": {"metric": "$full_metric", "above": "95%", "for": "5m"}, "since": "$hours"})),
     # The OpenAPI document does not list the following routes.
-    *each("GET /", "GET /ready", "GET /status", "GET /report", "GET /report.csv"),
+    *each("GET /", "GET /ready", "GET /status", "GET /report", "GET /report.csv", "GET /report?period=$current_week"),
     *each(*(f"GET /prometheus/api/v1/label/{name}/values" for name in ("__name__", "node", "instance", "device"))),
     *each("GET /prometheus/api/v1/metadata", "GET /prometheus/api/v1/series?match[]=$series"),
     *each("GET /prometheus/api/v1/label/instance/values?match[]=node_load1", "GET /prometheus/api/v1/labels?match[]=node_load1"),
@@ -141,7 +141,7 @@ WRITES = [
     sequence("check label --filter team=$team round=r$run"),
     sequence("import gatus $dir/gatus.yaml", "check remove --filter imported --yes"),
     sequence(
-        "config validate $dir/entries-$run.conf",
+        Step("config validate $dir/entries-$run.conf", program="Seed"),
         Step("config diff $dir/entries-$run.conf", exit_code=1),
         "config apply $dir/entries-$run.conf",
     ),
@@ -186,7 +186,6 @@ WRITES = [
     sequence("token create new-$run", "token revoke new-$run"),
     sequence("wall create benchmark --name new-$run", "wall revoke new-$run"),
     sequence("join-token create", "node add", Step("join-token list --json", capture=ID_FIELD), "join-token revoke $id"),
-    sequence(post("jobs/backup", {"node": "$node", "exit_code": 0, "duration": "5s"})),
     sequence("POST /api/push/$push_token"),
 ]
 
@@ -212,6 +211,7 @@ SKIPPED = {
         "GET /logs", "GET /logs/follow", "GET /nodes/{name}/disk-usage", "POST /nodes/{name}/disk-usage", "GET /nodes/{name}/actions",
         "POST /nodes/{name}/actions", "GET /nodes/{name}/actions/{id}", "POST /rollouts", "GET /rollouts/{id}",
         "POST /rollouts/{id}/start", "POST /rollouts/{id}/stop", "POST /checks/{name}/test", "POST /checks/{name}/test-draft",
+        "POST /jobs/{name}",
     ],
     "needs an external service": ["output test", "receiver test-heartbeat"],
     "needs a user who has signed in": [

@@ -2,11 +2,12 @@
 """Time each command, API route and dashboard view on a small and a large deployment, and list the worst first.
 
 usage: bench/operations.py [--sizes small,large] [--cases restarted,receiving] [--only REGEX] [--random-seed 1] [--keep DIR]
-                           [--baseline PROGRAMS] [--block 10] [--json FILE] [--no-publish | --built Release]
+                           [--baseline PROGRAMS] [--block 10] [--warm 60] [--json FILE] [--no-publish | --built Release]
 
 The large deployment has 1,000 nodes, 2,000 checks, 250 extra rules and 32 days of history. The figures are milliseconds of CPU time of the
 seed and the client, for the first and the second run of an operation. The seed's steady load is subtracted, and the work that it does
-after the response is included. Operations share caches and compiled code, so use --only to make one the very first. Requires gcc.
+after the response is included. Its periodic work falls on whichever operation is running, so confirm an outlier with --only. That option
+also makes an operation the very first, because operations share caches and compiled code. Requires gcc.
 
 --cases     restarted: the seed has just started with 40 minutes of samples in its journal, and no agent is connected.
             receiving: the seed has received these samples, and the agents are connected. Runs only the operations that depend on this.
@@ -15,6 +16,7 @@ after the response is included. Operations share caches and compiled code, so us
 --baseline  Also runs release 0.6.0, from a folder like artifacts/bench or a built clone, and prints the ratios. A kept deployment must have
             been generated with this option.
 --block     The seconds per block of the samples in the case "receiving". At 60, they arrive sooner, but are also cheaper to read.
+--warm      The seconds between the arrival of these samples and the first operation.
 --json      Also writes the measurements to a file.
 
 The exit code is 1 if an operation fails, or if operation_catalog.py lacks a command, route or view.
@@ -43,6 +45,7 @@ from operation_catalog import Sequence, Step
 RUNS = range(2)
 USAGE_EXIT_CODE = 2
 MAX_SETTLE_SECONDS = 60
+WARM_SECONDS = 60  # The seed loads new samples into memory once a minute.
 NAME_WIDTH = 66
 
 
@@ -86,6 +89,7 @@ class Runner:
         self.programs = {"Seed": deployment.build.seed, "Tui": deployment.build.tui, "launcher": install_launcher(deployment)}
         self.inputs = catalog.create_inputs(deployment.size, option("--random-seed", 1))
         self.inputs |= {"dir": deployment.dir, "mock": deployment.mock_url}
+        self.inputs["current_week"] = time.strftime("%G-W%V", time.gmtime(deployment.clock.now()))
         catalog.write_input_files(deployment, RUNS)
 
         # Agents send their samples at the start of each second, so their load is steady only over whole seconds.
@@ -210,6 +214,8 @@ def measure(folder: Path, build: Build, size: str, case: str, errors: set[str]) 
     log(f"{size}, {case}: starting {build.seed}")
     results: Results = {}
     with start(folder, build, SIZES[size], case, option("--block", BLOCK_SECONDS)) as deployment:
+        if case == RECEIVING:
+            time.sleep(option("--warm", WARM_SECONDS))
         runner = Runner(deployment, case)
         for steps in select_sequences(size, case):
             results |= runner.run_sequence(steps)
