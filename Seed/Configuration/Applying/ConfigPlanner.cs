@@ -58,7 +58,8 @@ internal sealed class ConfigPlanner(Func<string, IConfigKind> getKind, ConfigSna
     {
         var rejected = failures.Where(failure => failure.Step.Body is not null)
             .ToLookup(failure => failure.Step.Name, failure => failure.Step.Order);
-        return [.. failures.Where(failure => !RefersToRejected(failure.Step, failure.Error.Refusal.Field)).Select(failure => failure.Error)];
+        return failures.FindAll(failure => !RefersToRejected(failure.Step, failure.Error.Refusal.Field))
+            .ConvertAll(failure => failure.Error);
 
         bool RefersToRejected(Step step, string field) => step.Body is not null && field.Length > 0
             && ParseBody(step.Kind, step.Name, step.Body).GetDescendants().Any(item => item.Value is HoconScalar { Text: var name }

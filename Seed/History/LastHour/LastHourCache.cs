@@ -33,7 +33,7 @@ internal sealed class LastHourCache(Func<long> getMaxBytes)
     /// <summary>Gets whether nothing is added until slots expire. Evicting instead would make each fleet query replace all slots.</summary>
     public bool IsFull => SizeBytes >= getMaxBytes();
 
-    /// <summary>Returns the time from which a node's samples are kept. Longer charts also need every hour that has no rollups yet.</summary>
+    /// <summary>Returns the time from which a node's samples are kept. Longer charts need every hour without rollups.</summary>
     public static long GetStartMs(HistoryContext context)
     {
         var endMs = Math.Clamp(context.NewestTimestampMs, 0, context.NowMs);

@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.History.Query;
 
 namespace ClusterMonitor.Seed.History.LastHour;
 
-/// <summary>Reads a node's samples from the <see cref="LastHourCache"/> where it has them, and adds to it what was read from storage.</summary>
+/// <summary>Reads a node's samples from the cache where it has them, and adds to it what was read from storage.</summary>
 /// <param name="context">A context with all journal runs.</param>
 internal sealed class LastHourReader(LastHourCache cache, HistoryContext context, SampleReader storage)
 {
@@ -19,7 +19,7 @@ internal sealed class LastHourReader(LastHourCache cache, HistoryContext context
     /// <summary>Slots hold only stored samples, so none can be used from this time on.</summary>
     private readonly long _firstLiveMs = context.FirstLiveMs;
 
-    /// <summary>Gets the end of the last complete slot. The last journal run can still grow, and that counts as a change of all of it.</summary>
+    /// <summary>Gets the end of the last complete slot. The last journal run can still grow, which invalidates all of it.</summary>
     private long EndMs => context.JournalRuns is [.., var last]
         ? ArchiveIntervals.Floor(
             Math.Min(Math.Min(last.FirstTimestampMs, _firstLiveMs), context.NowMs + ArchiveIntervals.HourMs), SampleSlot.LengthMs)

@@ -215,7 +215,7 @@ public sealed class LastHourTests : ArchiveTestBase
         static List<string> Format(IReadOnlyList<Series> result) =>
         [
             .. result.OrderBy(series => series.Labels.ToString(), StringComparer.Ordinal).SelectMany(series => series.TimesMs.ToArray()
-                .Zip(series.Values.ToArray(), (timeMs, value) => FormattableString.Invariant($"{series.Labels} {timeMs - T0} {value:G12}"))),
+                .Zip(series.Values.ToArray(), (timeMs, value) => FormattableString.Invariant($"{series.Labels} {timeMs} {value:R}"))),
         ];
     }
 
@@ -226,10 +226,12 @@ public sealed class LastHourTests : ArchiveTestBase
         return result.Sum(series => series.Values.Length);
     }
 
-    private Task<IMessage> RankAsync(LastHourCache? cache, long second, string metric) => new TopNodesReader(CreateHistory(cache)).ReadAsync(
-        new TopQuery { FromMs = T0 + (second * 1000) - 3_600_000, ToMs = T0 + (second * 1000), Selector = new() { Metric = metric } },
-        [new FleetNode { NodeId = "n1" }],
-        CancellationToken.None);
+    private Task<IMessage> RankAsync(LastHourCache? cache, long second, string metric)
+    {
+        var toMs = T0 + (second * 1000);
+        var query = new TopQuery { FromMs = toMs - 3_600_000, ToMs = toMs, Selector = new() { Metric = metric } };
+        return new TopNodesReader(CreateHistory(cache)).ReadAsync(query, [new FleetNode { NodeId = "n1" }], CancellationToken.None);
+    }
 
     private async Task<IReadOnlyList<Series>> QueryAsync(LastHourCache? cache, string expression, QueryRange range)
     {
