@@ -80,7 +80,7 @@ CHARTS = [
 # Their cost depends on the live samples of connected nodes.
 LIVE = [
     *each(Step("node list", label="node list, on a seed host", program="launcher"), "node list", "rule list", "rule show $rule"),
-    *each("node list --columns os,kernel,updates --filter rack=r1", "process list $node", "node show $node", "metric list"),
+    *each("node list --columns os,kernel,updates --filter rack=r1", "node show $node", "metric list"),
     *each("GET /metrics", "GET /prometheus/api/v1/labels", "GET /prometheus/api/v1/query?query=$series"),
     *get("muted", "status", "nodes", "nodes/$node", "nodes/$node/charts"),
     *views("nodes", "rules", "top", "processes"),
@@ -89,9 +89,10 @@ LIVE = [
 ]
 
 READ_COMMANDS = [
-    *each("seed list", "node list --json", "node list --at 90m", "node retired", "node changes $node", "node mesh"),
+    *each("seed list", "node list --json", "node list --at 90m", "node retired", "node changes $node"),
     *each("check list", "check list --json", "check show $check", "check changes $check", "process list $node --at 20m"),
-    *each("metric history $node $metric", "metric history 'light-*' $metric", "metric history full-0001 program.memory.usage"),
+    *each("metric history $node $metric", "metric history 'light-*' $metric"),
+    *each("metric history full-0001 program.memory.usage --attr program=service-0"),
     *each("query $series", "query node_load5 --since 1h", "board list", "board show benchmark --since 2h", "wall list"),
     *each("event list", "event list --since $days", "event list --all --since $hours", "event list --node-events --node $node"),
     *each("application list", "container list", "unit list", "job list", "kubernetes list", "report"),
@@ -159,6 +160,7 @@ WRITES = [
         "receiver add webhook --name new-$run --url $mock --no-test",
         "receiver edit new-$run timeout=5s",
         "receiver test new-$run",
+        "route edit default-route receivers=hook",
         "receiver remove new-$run",
     ),
     sequence(
@@ -169,7 +171,7 @@ WRITES = [
     ),
     sequence(
         "application add new-$run $mock/metrics --node $node",
-        "application edit new-$run --max-series 100",
+        "application edit new-$run --max-series 3000",
         "application remove new-$run",
     ),
     sequence(
@@ -207,7 +209,7 @@ SKIPPED = {
         "agent uninstall",
     ],
     "waits for work on a node that the simulated agents do not do": [
-        "node disk", "node action", "log search", "check test", "application show", "view disk", "view actions", "view output",
+        "node disk", "node action", "node mesh", "log search", "check test", "application show", "view disk", "view actions", "view output",
         "GET /logs", "GET /logs/follow", "GET /nodes/{name}/disk-usage", "POST /nodes/{name}/disk-usage", "GET /nodes/{name}/actions",
         "POST /nodes/{name}/actions", "GET /nodes/{name}/actions/{id}", "POST /rollouts", "GET /rollouts/{id}",
         "POST /rollouts/{id}/start", "POST /rollouts/{id}/stop", "POST /checks/{name}/test", "POST /checks/{name}/test-draft",
