@@ -160,7 +160,6 @@ WRITES = [
         "receiver add webhook --name new-$run --url $mock --no-test",
         "receiver edit new-$run timeout=5s",
         "receiver test new-$run",
-        "route edit default-route receivers=hook",
         "receiver remove new-$run",
     ),
     sequence(
