@@ -91,7 +91,7 @@ LIVE = [
 READ_COMMANDS = [
     *each("seed list", "node list --json", "node list --at 90m", "node retired", "node changes $node"),
     *each("check list", "check list --json", "check show $check", "check changes $check", "process list $node --at 20m"),
-    *each("metric history $node $metric", "metric history 'light-*' $metric"),
+    *each("metric history $node $metric", "metric history 'light-*' $metric --csv"),
     *each("metric history full-0001 program.memory.usage --attr program=service-0"),
     *each("query $series", "query node_load5 --since 1h", "board list", "board show benchmark --since 2h", "wall list"),
     *each("event list", "event list --since $days", "event list --all --since $hours", "event list --node-events --node $node"),

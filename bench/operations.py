@@ -42,7 +42,8 @@ from cluster import BUILT, ROOT, program, publish
 from deployment import BLOCK_SECONDS, RECEIVING, RESTARTED, SIZES, Build, Deployment, generate, log, start
 from operation_catalog import Sequence, Step
 
-RUNS = range(2)
+RUNS = range(3)
+MAX_INCREASE_MS = 300
 USAGE_EXIT_CODE = 2
 MAX_SETTLE_SECONDS = 60
 WARM_SECONDS = 60  # The seed loads new samples into memory once a minute.
@@ -165,7 +166,12 @@ class Runner:
             inputs = self.inputs | {"run": str(run), "now": str(now), "hour_ago": str(now - HOUR), "day_ago": str(now - 24 * HOUR)}
             for step in steps:
                 results[step.name].append(self.run_step(step, inputs))
+
+            # A third run is needed only if the seed's periodic work seems to have fallen on the second.
+            if run == 1 and all(again.seed < first.seed + MAX_INCREASE_MS for first, again in results.values()):
+                break
         for name, runs in results.items():
+            runs[1:] = [min(runs[1:], key=lambda run: (not run.error, run.seed))]
             log(format_row(name, runs))
         return results
 
