@@ -24,7 +24,7 @@ from typing import Self
 
 from boards import BENCHMARKS, PANELS
 from clock_offset import HOUR, OffsetClock
-from cluster import Cluster, cpu_seconds, free_port, until
+from cluster import Cluster, cpu_seconds, free_port, private_mib, until
 
 HISTORY_DAYS = 32
 RAW_HOURS = 2  # No operation reads older raw samples, which would add 4 GB.
@@ -143,6 +143,10 @@ class Deployment(Cluster):
     def seed_cpu_seconds(self) -> float:
         assert self.seed_process
         return float(cpu_seconds(self.seed_process.pid))
+
+    def seed_private_mib(self) -> float:
+        assert self.seed_process
+        return float(private_mib(self.seed_process.pid))
 
     def request(self, method: str, path: str, body: str | None = None) -> tuple[int, bytes]:
         """Return the status and the body of the response."""

@@ -3,9 +3,10 @@
 
 usage: bench/live.py [--nodes 300] [--warm 120] [--seconds 180] [--baseline SEED | --prometheus-only] [--no-publish | --built Release]
 
-Each system stores 120 series per node and second. A seed receives them over TLS from agents with distinct schemas, and evaluates the
-default rules. The peers scrape mock targets without TLS, compression or rules. No system compacts during the run. --baseline adds the
-seed program of another release. --prometheus-only runs nothing else, which is enough to compare the speed of two machines.
+Each system stores 120 series per node and second. A seed receives them and the history of programs over TLS from agents with distinct
+schemas, and evaluates the default rules. The peers scrape mock targets without TLS, compression or rules. No system compacts during the
+run. --baseline adds the seed program of another release, without programs. --prometheus-only runs nothing else, which is enough to compare
+the speed of two machines.
 """
 
 import asyncio
@@ -86,7 +87,7 @@ def start_fleet(cluster: Cluster, nodes: int, block_seconds: int, baseline: str 
     cluster.end()
     seed = start_seed(cluster)
     seed.name = f"{'Baseline' if baseline else 'ClusterMonitor'}, {block_seconds} s blocks"
-    cluster.load("--nodes", str(nodes), "--metrics", str(SERIES))
+    cluster.load("--nodes", str(nodes), "--metrics", str(SERIES), *([] if baseline else ["--programs"]))
     until(f"{nodes} nodes up", lambda: list(cluster.states().values()).count("up") == nodes, 300, 2)
     return seed
 

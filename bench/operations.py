@@ -223,6 +223,7 @@ def measure(folder: Path, build: Build, size: str, case: str, errors: set[str]) 
         if case == RECEIVING:
             time.sleep(option("--warm", WARM_SECONDS))
         runner = Runner(deployment, case)
+        log(f"the seed has {deployment.seed_private_mib():.0f} MiB of private memory")
         for steps in select_sequences(size, case):
             results |= runner.run_sequence(steps)
         if not build.is_baseline:
