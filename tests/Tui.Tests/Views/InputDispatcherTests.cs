@@ -16,23 +16,26 @@ public sealed class InputDispatcherTests : ViewTestBase
         Assert.Equal(ViewCatalog.Create().Select(v => v.Name), ViewCatalog.Names);
 
     [Fact]
-    public void The_manual_documents_every_key_of_every_view()
+    public void Key_reference_is_up_to_date()
     {
-        var sections = Read("dashboard").Split("\n## ");
-        var globalKeys = Read("dashboard-keys").Split("\n## ").Single(s => s.StartsWith("Global keys", StringComparison.Ordinal));
-        string Read(string page) => File.ReadAllText(Path.Combine(RepositoryPaths.Root, $"docs/reference/{page}.md"));
-        string GetSections(params string[] names) =>
-            string.Concat(sections.Where(s => names.Any(n => s.Split('\n')[0].Split(", ").Contains(n))));
+        ReferencePage.Verify(
+            "dashboard-view-keys.md",
+            "Keys of each dashboard view",
+            [
+                "The [global keys](dashboard-keys.md#global-keys) also apply. A name that starts with `:` is a command.",
+                .. ViewCatalog.Create().GroupBy(view => FormatKeys(view.Keys), view => view.Name).Where(views => views.Key.Length > 0)
+                    .SelectMany(views => new[] { "", $"## {string.Join(", ", views)}", views.Key }),
+            ]);
 
-        Assert.Empty(
-            from view in ViewCatalog.Create()
-            let text = globalKeys + GetSections("Time travel", "Forms", view is MeshView ? "checks" : view.Name)
-                + (ViewCatalog.FindTab(view.Name)?.Name == "settings" || view.Name == "muted" ? Read("dashboard-settings") : "")
-                + (view.Name is "boards" or "board" or "walls" ? Read("boards") + Read("wall-screens") : "")
-            from name in view.Keys.Hints.Concat(view.Keys.HelpEntries.SelectMany(line => line.Keys)).SelectMany(k => k.Name.Split(' '))
-                .Distinct()
-            where !text.Contains($"`{name}`", StringComparison.Ordinal)
-            select $"{view.Name}: {name}");
+        static string FormatKeys(KeyMap keys)
+        {
+            var undescribed = keys.Hints.Except(keys.HelpEntries.SelectMany(entry => entry.Keys))
+                .Select(key => (Keys: new[] { key }, Text: key.Label));
+            var rows = keys.HelpEntries.Concat(undescribed).Select(entry => ReferencePage.FormatRow(
+                string.Join(' ', entry.Keys.SelectMany(key => key.Name.Split(' ')).Select(name => $"`{name}`")),
+                char.ToUpperInvariant(entry.Text[0]) + entry.Text[1..]));
+            return string.Join('\n', ReferencePage.FormatTable(["Key", "Action"], rows));
+        }
     }
 
     [Fact]
