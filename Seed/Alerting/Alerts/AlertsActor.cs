@@ -118,6 +118,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         {
             Sender.Tell(new QueryRefused
             {
+                Reason = QueryRefusal.Unavailable,
                 Text = "alerts are still loading from the journal; if this persists, check the seed log",
             });
         }

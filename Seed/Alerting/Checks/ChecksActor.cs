@@ -98,6 +98,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         {
             Sender.Tell(new QueryRefused
             {
+                Reason = QueryRefusal.Unavailable,
                 Text = "check history is still loading from the journal; if this persists, see the seed log",
             });
         }
