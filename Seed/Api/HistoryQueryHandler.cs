@@ -35,6 +35,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     private readonly HashSet<RunningQuery> _runningQueries = [];
     private readonly QueryLimiter _limiter = new();
     private readonly QueryRunner _runner;
+    private readonly TopNodesReader _topNodes;
     private readonly ResultPartStore _resultParts;
 
     public HistoryQueryHandler(
@@ -54,6 +55,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         _seed = seed;
         _clock = clock;
         _runner = new QueryRunner(membership, history, retiredNodes, clock);
+        _topNodes = new TopNodesReader(history, clock);
         _resultParts = new ResultPartStore(
             FleetFramePaginator.GetMaxPageBytes(Context.System.Settings.Config), () => QueryRunner.Limits.MaxSamples * sizeof(double));
         Receive<FleetAtQuery>(HandleFleetAtQuery);
@@ -247,13 +249,10 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         : fromMs > NowMs ? "invalid time range: the start is in the future"
         : null;
 
-    private async Task<IMessage> GetTopNodesAsync(TopQuery query, CancellationToken cancellationToken)
-    {
-        var reader = new TopNodesReader(_history);
-        return await GetStatusAsync(_membership, NowMs, query.FromMs).ConfigureAwait(false) is FleetStatus fleet
-            ? await reader.ReadAsync(query, new ScopeMatcher(query.Scope).Filter(fleet.Nodes), cancellationToken).ConfigureAwait(false)
+    private async Task<IMessage> GetTopNodesAsync(TopQuery query, CancellationToken cancellationToken) =>
+        await GetStatusAsync(_membership, NowMs, query.FromMs).ConfigureAwait(false) is FleetStatus fleet
+            ? await _topNodes.ReadAsync(query, new ScopeMatcher(query.Scope).Filter(fleet.Nodes), cancellationToken).ConfigureAwait(false)
             : CreateRejection(QueryRefusal.Unspecified, "failed to read the node list; see the seed log for details");
-    }
 
     private async Task<IMessage> ReplayAsync(ReplayQuery query, CancellationToken cancellationToken)
     {

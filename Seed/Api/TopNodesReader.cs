@@ -1,14 +1,19 @@
+using ClusterMonitor.Seed.History.Archive;
 using ClusterMonitor.Seed.History.Query;
+using PastCache = ClusterMonitor.Seed.History.Query.NodeResultCache<
+    (string Selector, long FromMs, long ToMs), ClusterMonitor.Seed.Api.TopNodesReader.Totals>;
 
 namespace ClusterMonitor.Seed.Api;
 
 /// <summary>Ranks nodes by a metric over a time range. Multiple instances on a node, such as containers, are ranked separately.</summary>
-internal sealed class TopNodesReader(INodeHistory history)
+internal sealed class TopNodesReader(INodeHistory history, TimeProvider clock)
 {
     private const int DefaultCount = 10;
     private const int MaxCount = 1000;
-    private const int MaxParallelism = 2;
     private const long MinStepMs = 1_000;
+
+    /// <summary>The totals of the hours that have ended, for rankings with a step of an hour.</summary>
+    private readonly PastCache _pastCache = new();
 
     /// <summary>Reads the time range for every node and ranks the results.</summary>
     /// <param name="nodes">All nodes, including their identities.</param>
@@ -25,50 +30,36 @@ internal sealed class TopNodesReader(INodeHistory history)
         }
 
         var step = GetStepMs(query.ToMs - query.FromMs);
+        var past = step == ArchiveIntervals.HourMs ? FindPast(query) : null;
+        var results = await ReadManyAsync(
+            nodes.Select(node => node.NodeId), node => ReadNode(node, query, step, past, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
         var response = new TopResponse { FromMs = query.FromMs, ToMs = query.ToMs, StepMs = step, Nodes = nodes.Count };
         var allEntries = new List<RankedSeries>();
-        QueryRefused? invalidQueryError = null;
         QueryRefused? unknownMetricError = null;
-        var parallelOptions = new ParallelOptions { MaxDegreeOfParallelism = MaxParallelism, CancellationToken = cancellationToken };
-        await Parallel.ForEachAsync(nodes, parallelOptions, async (node, token) =>
+        foreach (var node in nodes)
         {
-            var (entries, unit, rejection, isIncomplete) = await ReadNodeAsync(query, node.NodeId, step, token).ConfigureAwait(false);
-            lock (allEntries)
+            switch (results.GetValueOrDefault(node.NodeId))
             {
-                switch (rejection?.Reason)
-                {
-                    case null when entries.Count == 0 && isIncomplete:
-                        response.NodesFailed++;
-                        break;
-                    case null when entries.Count == 0:
-                        response.NodesWithout++;
-                        break;
-                    case null:
-                        foreach (var (entry, _) in entries)
-                        {
-                            entry.Node = node.Identity?.Name ?? node.NodeId;
-                        }
-
-                        allEntries.AddRange(entries);
-                        response.Unit = unit;
-                        response.NodesFailed += isIncomplete ? 1 : 0;
-                        break;
-                    case QueryRefusal.UnknownMetric:
-                        unknownMetricError = rejection;
-                        response.NodesWithout++;
-                        break;
-                    case QueryRefusal.Ambiguous or QueryRefusal.BadRange or QueryRefusal.TooLarge:
-                        invalidQueryError = rejection;
-                        break;
-                    default:
-                        response.NodesFailed++;
-                        break;
-                }
+                case { Rejection: { Reason: QueryRefusal.Ambiguous or QueryRefusal.BadRange or QueryRefusal.TooLarge } invalidQuery }:
+                    return invalidQuery;
+                case { Rejection: { Reason: QueryRefusal.UnknownMetric } unknownMetric }:
+                    unknownMetricError = unknownMetric;
+                    response.NodesWithout++;
+                    break;
+                case { Rejection: null, Entries.Count: > 0 } result:
+                    result.Entries.ForEach(series => series.Entry.Node = node.Identity?.Name ?? node.NodeId);
+                    allEntries.AddRange(result.Entries);
+                    response.Unit = result.Unit;
+                    response.NodesFailed += result.IsIncomplete ? 1 : 0;
+                    break;
+                case { Rejection: null, IsIncomplete: false }:
+                    response.NodesWithout++;
+                    break;
+                default:
+                    response.NodesFailed++;
+                    break;
             }
-        }).ConfigureAwait(false);
-        if (invalidQueryError is not null)
-        {
-            return invalidQueryError;
         }
 
         if (allEntries.Count == 0 && unknownMetricError is not null)
@@ -76,14 +67,35 @@ internal sealed class TopNodesReader(INodeHistory history)
             return unknownMetricError;
         }
 
-        // Unless the latest sample decides the rank, it is read only for the entries that are returned.
+        // The last step holds only the mean rate of a counter, and can extend beyond the end of the range. Unless the latest sample decides
+        // the rank, it is read only for the entries that are returned.
         var candidates = query.By == TopBy.Last ? allEntries : Rank(allEntries, query);
-        await Parallel.ForEachAsync(candidates, parallelOptions, (series, token) => RefineLastAsync(series, query, step, token))
-            .ConfigureAwait(false);
-        response.Entries.Add(Rank(candidates, query).Select(series => series.Entry));
-        await Parallel.ForEachAsync(response.Entries, parallelOptions, (entry, token) => RefineMaxTimeAsync(entry, query, step, token))
-            .ConfigureAwait(false);
+        await RefineAsync(candidates, series => series.LastStepMs, (entry, exact) => entry.Last = exact.Last).ConfigureAwait(false);
+
+        // The start of a step can be up to an hour earlier than its maximum.
+        var ranked = Rank(candidates, query);
+        await RefineAsync(ranked, series => series.Entry.MaxMs, (entry, exact) => entry.MaxMs = exact.MaxMs).ConfigureAwait(false);
+        response.Entries.Add(ranked.Select(series => series.Entry));
         return response;
+
+        Task RefineAsync(List<RankedSeries> entries, Func<RankedSeries, long> getStepMs, Action<TopEntry, TopEntry> update)
+        {
+            var entriesByNode = entries.Where(_ => step > MinStepMs).ToLookup(series => series.Entry.NodeId);
+            return ReadManyAsync(entriesByNode.Select(group => group.Key), RefineNode, cancellationToken);
+
+            NodeHistoryReader RefineNode(NodeHistoryReader node)
+            {
+                foreach (var series in entriesByNode[node.NodeId])
+                {
+                    if (RereadStep(node, series.Entry, query, getStepMs(series), step, cancellationToken) is { } exact)
+                    {
+                        update(series.Entry, exact);
+                    }
+                }
+
+                return node;
+            }
+        }
     }
 
     /// <summary>Selects a step that yields a few hundred points. Coarser steps require less data to be read.</summary>
@@ -113,51 +125,26 @@ internal sealed class TopNodesReader(INodeHistory history)
         _ => entry.Mean,
     };
 
-    /// <summary>
-    /// Refines the timestamp of the maximum by rereading its step at a finer resolution. The start of a step can be up to an hour earlier
-    /// than the maximum.
-    /// </summary>
-    private async ValueTask RefineMaxTimeAsync(TopEntry entry, TopQuery query, long step, CancellationToken cancellationToken)
+    /// <summary>Aggregates one step at the finest resolution. Returns null if the step is empty.</summary>
+    private static TopEntry? RereadStep(
+        NodeHistoryReader node, TopEntry entry, TopQuery query, long startMs, long step, CancellationToken cancellationToken)
     {
-        if (await RereadStepAsync(entry, query, entry.MaxMs, step, cancellationToken).ConfigureAwait(false) is { } refined)
-        {
-            entry.MaxMs = refined.MaxMs;
-        }
-    }
-
-    /// <summary>Rereads the last step, which holds only the mean rate of a counter and can extend beyond the end of the range.</summary>
-    private async ValueTask RefineLastAsync(RankedSeries series, TopQuery query, long step, CancellationToken cancellationToken)
-    {
-        if (await RereadStepAsync(series.Entry, query, series.LastStepMs, step, cancellationToken).ConfigureAwait(false) is { } refined)
-        {
-            series.Entry.Last = refined.Last;
-        }
-    }
-
-    /// <summary>Aggregates one step at the finest resolution. Returns null if the step already has that resolution or is empty.</summary>
-    private async Task<TopEntry?> RereadStepAsync(
-        TopEntry entry, TopQuery query, long startMs, long step, CancellationToken cancellationToken)
-    {
-        if (step == MinStepMs)
-        {
-            return null;
-        }
-
         var stepQuery = query.Clone();
         stepQuery.FromMs = Math.Max(query.FromMs, startMs);
         stepQuery.ToMs = Math.Min(query.ToMs, startMs + step);
         stepQuery.Selector.Attributes.Add(entry.Attributes);
-        var result = await ReadAsync(stepQuery, [stepQuery.Selector], entry.NodeId, MinStepMs, cancellationToken).ConfigureAwait(false);
-        return result.Entries is [var series] ? series.Entry : null;
+        return Read(node, stepQuery, [stepQuery.Selector], MinStepMs, past: null, cancellationToken).Entries is [var series]
+            ? series.Entry
+            : null;
     }
 
     /// <summary>
     /// Returns one entry for the node, or one entry per instance if the selector matches multiple series that cannot be summed.
     /// </summary>
-    private async Task<ReadResult> ReadNodeAsync(
-        TopQuery query, string nodeId, long step, CancellationToken cancellationToken)
+    private static ReadResult ReadNode(
+        NodeHistoryReader node, TopQuery query, long step, PastCache.Results? past, CancellationToken cancellationToken)
     {
-        var response = await ReadAsync(query, [query.Selector], nodeId, step, cancellationToken).ConfigureAwait(false);
+        var response = Read(node, query, [query.Selector], step, past, cancellationToken);
         if (response.Rejection is not { Reason: QueryRefusal.Ambiguous, Choices.Count: > 0 } rejection)
         {
             return response;
@@ -167,7 +154,7 @@ internal sealed class TopNodesReader(INodeHistory history)
         var isIncomplete = false;
         foreach (var batch in GetInstanceSelectors(rejection.Choices).Chunk(HistoryRange.MaxSeries))
         {
-            response = await ReadAsync(query, batch, nodeId, step, cancellationToken).ConfigureAwait(false);
+            response = Read(node, query, batch, step, past, cancellationToken);
             if (response.Rejection is not null)
             {
                 return response;
@@ -190,25 +177,20 @@ internal sealed class TopNodesReader(INodeHistory history)
         })
         .Distinct();
 
-    private async Task<ReadResult> ReadAsync(
-        TopQuery query, IReadOnlyList<MetricSelector> selectors, string nodeId, long step, CancellationToken cancellationToken)
+    private static ReadResult Read(
+        NodeHistoryReader node,
+        TopQuery query,
+        MetricSelector[] selectors,
+        long step,
+        PastCache.Results? past,
+        CancellationToken cancellationToken)
     {
-        var historyQuery = new HistoryQuery { Node = nodeId, FromMs = query.FromMs, ToMs = query.ToMs, StepMs = step, IncludeLast = true };
-        historyQuery.Selectors.Add(selectors);
-        var accumulators = selectors.Select(_ => new RankingAccumulator()).ToList();
-        var unit = "";
-        var isIncomplete = false;
+        var totals = new Totals(Array.ConvertAll(selectors, _ => new RankingAccumulator()), "", IsIncomplete: false);
         try
         {
-            await foreach (var part in history.ReadAsync(historyQuery, cancellationToken).ConfigureAwait(false))
-            {
-                isIncomplete |= part.Warnings.Count > 0;
-                foreach (var (series, accumulator) in part.Series.Zip(accumulators))
-                {
-                    unit = series.Unit;
-                    accumulator.Add(series);
-                }
-            }
+            totals = past?.GetOrRead(node.Context, () => Add(totals, query.FromMs, past.EndMs), string.Concat(selectors.AsEnumerable()))
+                ?? totals;
+            totals = Add(totals, past?.EndMs ?? query.FromMs, query.ToMs);
         }
         catch (QueryRefusedException e)
         {
@@ -216,62 +198,49 @@ internal sealed class TopNodesReader(INodeHistory history)
         }
 
         var entries = new List<RankedSeries>();
-        foreach (var (selector, accumulator) in selectors.Zip(accumulators))
+        foreach (var (selector, accumulator) in selectors.Zip(totals.Series))
         {
-            if (accumulator.ToEntry(nodeId) is { } entry)
+            if (accumulator.ToEntry(node.NodeId) is { } entry)
             {
                 entry.Attributes.Add(selector.Attributes.Where(a => !query.Selector.Attributes.ContainsKey(a.Key)).ToDictionary());
                 entries.Add(new RankedSeries(entry, accumulator.LastStepMs));
             }
         }
 
-        return new ReadResult(entries, unit, null, isIncomplete);
+        return new ReadResult(entries, totals.Unit, null, totals.IsIncomplete);
+
+        Totals Add(Totals earlier, long fromMs, long toMs)
+        {
+            var request = new HistoryQuery { FromMs = fromMs, ToMs = toMs, StepMs = step, IncludeLast = true, Selectors = { selectors } };
+            var response = HistoryReader.Read(node, request, maxPoints: long.MaxValue, cancellationToken);
+            var accumulators = Array.ConvertAll(earlier.Series, accumulator => accumulator.Clone());
+            foreach (var (series, accumulator) in response.Series.Zip(accumulators))
+            {
+                accumulator.Add(series);
+            }
+
+            return new Totals(accumulators, response.Series[0].Unit, earlier.IsIncomplete || response.Warnings.Count > 0);
+        }
     }
+
+    /// <summary>Returns the cached totals up to the start of the last hour of a range, or null if the range starts later.</summary>
+    private PastCache.Results? FindPast(TopQuery query)
+    {
+        var fromMs = ArchiveIntervals.Floor(query.FromMs, ArchiveIntervals.HourMs);
+        var lastMs = Math.Min(query.ToMs, clock.GetUtcNow().ToUnixTimeMilliseconds());
+        var endMs = ArchiveIntervals.Floor(lastMs, ArchiveIntervals.HourMs) - ArchiveIntervals.HourMs;
+        return query.FromMs < endMs ? _pastCache.GetResults((query.Selector.ToString(), fromMs, endMs), endMs) : null;
+    }
+
+    /// <summary>The caches need all journal runs to detect late blocks.</summary>
+    private Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
+        IEnumerable<string> nodeIds, Func<NodeHistoryReader, T> read, CancellationToken cancellationToken)
+        where T : class => history.ReadManyAsync([.. nodeIds], long.MinValue, long.MaxValue, read, cancellationToken);
+
+    /// <param name="Series">One accumulator for each selector. They are shared, and must not be modified.</param>
+    internal sealed record Totals(RankingAccumulator[] Series, string Unit, bool IsIncomplete);
 
     private sealed record RankedSeries(TopEntry Entry, long LastStepMs);
 
     private sealed record ReadResult(List<RankedSeries> Entries, string Unit, QueryRefused? Rejection, bool IsIncomplete);
-}
-
-/// <summary>Aggregates the points of a time range into a single ranking entry.</summary>
-internal sealed class RankingAccumulator
-{
-    private double _sum;
-    private long _count;
-    private double _min = double.PositiveInfinity;
-    private double _max = double.NegativeInfinity;
-    private double _last;
-    private long _maxTimeMs;
-
-    /// <summary>Gets the start of the last step that has data.</summary>
-    public long LastStepMs { get; private set; }
-
-    /// <summary>Adds the points of a series. Series must be added in chronological order.</summary>
-    public void Add(HistorySeries series)
-    {
-        for (var i = 0; i < series.TimeMs.Count; i++)
-        {
-            _sum += series.Avg[i];
-            _count++;
-            _min = Math.Min(_min, series.MinOf(i));
-            _last = series.HasLast ? series.Last : series.Avg[i];
-            LastStepMs = series.TimeMs[i];
-            if (series.MaxOf(i) > _max)
-            {
-                _max = series.MaxOf(i);
-                _maxTimeMs = series.TimeMs[i];
-            }
-        }
-    }
-
-    /// <summary>Returns the aggregated entry, or null if no points were added.</summary>
-    public TopEntry? ToEntry(string nodeId) => _count == 0 ? null : new TopEntry
-    {
-        NodeId = nodeId,
-        Mean = _sum / _count,
-        Min = _min,
-        Max = _max,
-        Last = _last,
-        MaxMs = _maxTimeMs,
-    };
 }

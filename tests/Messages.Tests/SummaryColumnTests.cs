@@ -22,7 +22,10 @@ public sealed class SummaryColumnTests
     {
         // The disk column also shows inode and btrfs metadata usage.
         string[] excludedFields =
-            ["time_ms", "taken_to_seed_ms", "containers", "applications", "inodes", "disk_metadata", "reboot_required"];
+        [
+            "time_ms", "taken_to_seed_ms", "containers", "applications", "inodes", "disk_metadata", "reboot_required", "disk_full_in_s",
+            "filling_mountpoint",
+        ];
         Assert.Equal(NodeSummary.Descriptor.Fields.InDeclarationOrder().Count - excludedFields.Length, SummaryColumn.All.Count);
     }
 

@@ -1,5 +1,4 @@
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
-using ClusterMonitor.Seed.Configuration.Applying;
 
 namespace ClusterMonitor.Seed.Api.Scopes;
 

@@ -23,20 +23,21 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
     {
         try
         {
-            return await RunThrottledAsync(context, registry, Read, cancellationToken).ConfigureAwait(false);
+            return await RunThrottledAsync(context, registry, ReadAll, cancellationToken).ConfigureAwait(false);
         }
         catch (QueryRefusedException e)
         {
             return e.Refusal;
         }
 
-        // Read the whole range at once to avoid decoding the same archived hour for each chunk.
-        HistoryResponse Read(IHistorySession session, Action<string> warn)
-        {
-            var plan = CreatePlan(session, query, context, HistoryRange.MaxPoints);
-            return ReadChunk(session, query, context, plan, warn, cancellationToken);
-        }
+        HistoryResponse ReadAll(IHistorySession session, Action<string> warn) =>
+            Read(new NodeHistoryReader(session, context, warn), query, HistoryRange.MaxPoints, cancellationToken);
     }
+
+    /// <summary>Reads the whole range at once, which avoids decoding the same archived hour for each chunk.</summary>
+    /// <exception cref="QueryRefusedException">The query is invalid.</exception>
+    public static HistoryResponse Read(NodeHistoryReader node, HistoryQuery query, long maxPoints, CancellationToken cancellationToken) =>
+        ReadChunk(node.Session, query, node.Context, CreatePlan(node, query, maxPoints), node.LogWarning, cancellationToken);
 
     /// <summary>Streams the result as one or more chunks in chronological order.</summary>
     /// <exception cref="QueryRefusedException">The query is invalid or the history cannot be read.</exception>
@@ -57,7 +58,7 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
 
         HistoryResponse ReadNextChunk(IHistorySession session, Action<string> warn)
         {
-            plan ??= CreatePlan(session, query, context, maxPoints: long.MaxValue);
+            plan ??= CreatePlan(new NodeHistoryReader(session, context, logWarning), query, maxPoints: long.MaxValue);
             var range = plan.Range with { FromMs = chunk?.ToMs ?? plan.Range.FromMs };
             var steps = Math.Min(Math.Max(1, MaxPointsPerChunk / query.Selectors.Count), (range.ToMs - range.FromMs) / range.StepMs);
             return ReadChunk(
@@ -96,8 +97,9 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
     }
 
     /// <summary>Selects the tier, range and step for a query based on the available data.</summary>
-    private QueryPlan CreatePlan(IHistorySession session, HistoryQuery query, HistoryContext context, long maxPoints)
+    private static QueryPlan CreatePlan(NodeHistoryReader node, HistoryQuery query, long maxPoints)
     {
+        var (session, context) = (node.Session, node.Context);
         var rawRange = session.GetTimeRange(context.NodeId, ArchiveTier.RawDetail);
         var minuteRange = session.GetTimeRange(context.NodeId, ArchiveTier.Minutes);
         var hourRange = session.GetTimeRange(context.NodeId, ArchiveTier.Hours);
@@ -115,7 +117,6 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
         var range = HistoryRange.FromQuery(
             adjustedQuery, oldestMs, Math.Min(newestMs, Math.Max(context.NewestTimestampMs, context.NowMs)), context.NowMs, maxPoints);
 
-        var node = new NodeHistoryReader(session, context, logWarning);
         var metrics = query.Selectors.Select(s => node.GetMetric(s, range.FromMs, range.ToMs)).ToList();
         return new QueryPlan(choice.Tier, range, metrics);
     }

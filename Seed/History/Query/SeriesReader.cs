@@ -20,7 +20,9 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
             return;
         }
 
-        var unarchivedHours = GetUnarchivedHours(fromMs, toMs);
+        // The result must not depend on whether the context also has journal runs outside the range.
+        var runs = context.JournalRuns.Where(run => run.LastTimestampMs >= fromMs - CounterRate.MaxGapMs && run.FirstTimestampMs < toMs);
+        var unarchivedHours = GetUnarchivedHours(runs, fromMs, toMs);
         var rowDurationMs = ArchiveIntervals.GetRowDurationMs(tier);
         foreach (var row in session.ReadRows(context.NodeId, tier, ArchiveIntervals.Floor(fromMs, rowDurationMs), toMs))
         {
@@ -48,11 +50,13 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
     }
 
     /// <summary>Returns the start time of each hour that is not fully archived.</summary>
-    public SortedSet<long> GetUnarchivedHours(long fromMs, long toMs)
+    public SortedSet<long> GetUnarchivedHours(long fromMs, long toMs) => GetUnarchivedHours(context.JournalRuns, fromMs, toMs);
+
+    private SortedSet<long> GetUnarchivedHours(IEnumerable<JournalRun> runs, long fromMs, long toMs)
     {
         var unarchivedHours = new SortedSet<long>();
         var compactedSequenceNr = session.GetCompactedSequenceNr(context.NodeId);
-        foreach (var run in context.JournalRuns.Where(r => r.Range.To > compactedSequenceNr))
+        foreach (var run in runs.Where(r => r.Range.To > compactedSequenceNr))
         {
             AddHours(Math.Max(run.FirstTimestampMs, fromMs), Math.Min(run.LastTimestampMs, toMs - 1));
         }

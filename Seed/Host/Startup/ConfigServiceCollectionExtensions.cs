@@ -66,7 +66,7 @@ internal static class ConfigServiceCollectionExtensions
             .AddHandler<ConfigService, DeleteConfig>((service, request, caller) => service.Delete(request, caller))
             .AddRequestHandler<ApplyConfig>((provider, request, caller) => provider.GetRequiredService<RuleRequestHandler>()
                 .ApplyAsync(request, provider.GetRequiredService<ConfigService>(), caller))
-            .AddHandler<ConfigService, ChangeChecks>(CheckBatch.Apply)
+            .AddHandler<ConfigService, ChangeChecks>(CheckBatchHandler.Apply)
             .AddSingleton<IConfigKind, BoardsKind>()
             .AddSingleton<LateSampleSignal>()
             .AddSingleton(provider => new BoardRequestHandler(

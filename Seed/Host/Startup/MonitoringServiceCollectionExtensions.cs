@@ -8,6 +8,7 @@ using ClusterMonitor.Seed.Alerting.Notifications;
 using ClusterMonitor.Seed.Alerting.Outputs;
 using ClusterMonitor.Seed.Alerting.Reports;
 using ClusterMonitor.Seed.Api;
+using ClusterMonitor.Seed.Api.Queries;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Certificates.Expiry;
 using ClusterMonitor.Seed.Clustering.Sharding;

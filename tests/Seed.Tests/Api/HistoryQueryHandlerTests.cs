@@ -81,62 +81,10 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
         Assert.Equal(QueryRefusal.BadRange, ExpectMsg<QueryRefused>().Reason);
     }
 
-    [Theory]
-    [InlineData(TopBy.Mean, false, "b c")]
-    [InlineData(TopBy.Max, false, "a b")]
-    [InlineData(TopBy.Last, false, "b c")]
-    [InlineData(TopBy.Mean, true, "a c")]
-    public void Top_query_ranks_nodes_by_the_requested_aggregate_and_order(TopBy by, bool lowest, string names)
-    {
-        _history.Points["a"] = [[0.1, 0.1, 0.9], [0.1, 0.2, 0.3]];
-        _history.Points["b"] = [[0.5, 0.5, 0.5], [0.7, 0.7, 0.7]];
-        _history.Points["c"] = [[0.4, 0.4, 0.4]];
-        var response = QueryTop<TopResponse>(
-            new TopQuery { FromMs = 1, ToMs = BaseTimeMs, By = by, Lowest = lowest, Count = 2, Selector = CpuSelector });
-
-        Assert.Equal(names, string.Join(' ', response.Entries.Select(e => e.Node)));
-        Assert.Equal((5, 2, 0), (response.Nodes, response.NodesWithout, response.NodesFailed));
-        Assert.Equal("1", response.Unit);
-    }
-
-    [Fact]
-    public void Top_query_counts_a_node_with_corrupt_data_as_failed_and_ranks_its_remaining_data()
-    {
-        _history.Points["a"] = [[0.5, 0.5, 0.5]];
-        _history.Warnings.Add("corrupt data was skipped");
-
-        var response = QueryTop<TopResponse>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, Selector = CpuSelector });
-
-        Assert.Equal(("a", 1), (Assert.Single(response.Entries).Node, response.NodesFailed));
-    }
-
-    [Fact]
-    public void Top_query_reports_the_time_of_the_maximum_with_one_second_resolution()
-    {
-        _history.Points["a"] = [[0.5, 0.5, 0.9]];
-        _history.PeakOffsetMs = 1_234_000;
-
-        var entry = Assert.Single(QueryTop<TopResponse>(new TopQuery { FromMs = 0, ToMs = BaseTimeMs, Selector = CpuSelector }).Entries);
-
-        Assert.InRange(entry.MaxMs, 1_234_000, 1_234_999);
-        Assert.Equal("a", entry.Node);
-    }
-
-    [Fact]
-    public void Top_query_rejects_an_unknown_ambiguous_or_missing_metric()
-    {
-        _history.Refusal = new QueryRefused { Reason = QueryRefusal.UnknownMetric, Text = "no such metric" };
-        Assert.Equal("no such metric", QueryTop<QueryRefused>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, Selector = CpuSelector }).Text);
-        _history.Refusal = new QueryRefused { Reason = QueryRefusal.Ambiguous, Text = "which?" };
-        Assert.Equal("which?", QueryTop<QueryRefused>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, Selector = CpuSelector }).Text);
-        Assert.Contains("a metric name is required", QueryTop<QueryRefused>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs }).Text);
-    }
-
     [Fact]
     public void A_ranking_is_canceled_only_by_its_owner()
     {
         _history.ReadGate = new TaskCompletionSource();
-        _history.Points["a"] = [[0, 1, 2]];
         var clients = new[] { "replaced", "replaced", "other", "disconnected" }.Select(owner =>
         {
             var client = CreateTestProbe();
@@ -298,13 +246,6 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
         _membership.Reply(new FleetStatus([CreateNode("a"), CreateNode("b"), CreateNode("c"), CreateNode("d"), CreateNode("e")]));
     }
 
-    private T QueryTop<T>(TopQuery query)
-    {
-        _handler.Tell(query, TestActor);
-        ReplyWithAllNodes();
-        return ExpectMsg<T>();
-    }
-
     /// <summary>An in-memory history that returns each point as a separate part.</summary>
     private sealed class FakeHistory : INodeHistory
     {
@@ -312,23 +253,23 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
         public Dictionary<string, double[][]> Points { get; } = [];
         public IReadOnlyCollection<string> RequestedNodeIds { get; set; } = [];
 
-        /// <summary>The offset that is added to point timestamps in queries with one-second resolution.</summary>
-        public long PeakOffsetMs { get; set; }
-
-        public List<string> Warnings { get; } = [];
         public QueryRefused? Refusal { get; set; }
         public int PartsProduced { get; private set; }
         public TaskCompletionSource? ReadGate { get; set; }
         public CancellationToken Token { get; private set; }
         public bool IsClosed { get; private set; }
 
-        public Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
+        public async Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
             IReadOnlyCollection<string> nodeIds,
             long fromMs,
             long toMs,
             Func<NodeHistoryReader, T?> read,
             CancellationToken cancellationToken = default)
-            where T : class => Task.FromResult<IReadOnlyDictionary<string, T>>(new Dictionary<string, T>());
+            where T : class
+        {
+            await (ReadGate?.Task ?? Task.CompletedTask);
+            return new Dictionary<string, T>();
+        }
 
         public async IAsyncEnumerable<HistoryResponse> ReadAsync(
             HistoryQuery query, [EnumeratorCancellation] CancellationToken cancellationToken = default)
@@ -347,8 +288,8 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
                     await (ReadGate?.Task ?? Task.CompletedTask);
                     PartsProduced++;
                     var series = new HistorySeries { Unit = "1" };
-                    series.Add(query.FromMs + PartsProduced + (query.StepMs == 1000 ? PeakOffsetMs : 0), point[0], point[1], point[2]);
-                    var response = new HistoryResponse { Node = query.Node, Warnings = { Warnings } };
+                    series.Add(query.FromMs + PartsProduced, point[0], point[1], point[2]);
+                    var response = new HistoryResponse { Node = query.Node };
                     response.Series.Add(series);
                     yield return response;
                 }

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Api;
+using ClusterMonitor.Seed.Api.Queries;
 using ClusterMonitor.Seed.History.LastHour;
 using ClusterMonitor.Seed.History.Mapping;
 using ClusterMonitor.Seed.History.Query;
@@ -230,7 +231,8 @@ public sealed class LastHourTests : ArchiveTestBase
     {
         var toMs = T0 + (second * 1000);
         var query = new TopQuery { FromMs = toMs - 3_600_000, ToMs = toMs, Selector = new() { Metric = metric } };
-        return new TopNodesReader(CreateHistory(cache)).ReadAsync(query, [new FleetNode { NodeId = "n1" }], CancellationToken.None);
+        return new TopNodesReader(CreateHistory(cache), Harness.Clock)
+            .ReadAsync(query, [new FleetNode { NodeId = "n1" }], CancellationToken.None);
     }
 
     private async Task<IReadOnlyList<Series>> QueryAsync(LastHourCache? cache, string expression, QueryRange range)

@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Alerting.Reports;
 using ClusterMonitor.Seed.History;
 using ClusterMonitor.Seed.History.Query;
 using ClusterMonitor.Seed.Tests.Fleet.Nodes;
+using Cache = ClusterMonitor.Seed.History.Query.NodeResultCache<string, string>;
 
 namespace ClusterMonitor.Seed.Tests.Alerting.Reports;
 
@@ -88,15 +89,15 @@ public sealed class NodeUsageCacheTests
     public async Task Entries_expire()
     {
         var first = await ReadAsync();
-        _history.NowMs += NodeUsageCache.MaxAgeMs;
+        _history.NowMs += Cache.MaxAgeMs;
 
         Assert.NotSame(first, await ReadAsync());
     }
 
     [Theory]
-    [InlineData(NodeUsageCache.MaxRanges - 1, false, true)]
-    [InlineData(NodeUsageCache.MaxRanges, false, false)]
-    [InlineData(NodeUsageCache.MaxRanges, true, true)]
+    [InlineData(Cache.MaxRequests - 1, false, true)]
+    [InlineData(Cache.MaxRequests, false, false)]
+    [InlineData(Cache.MaxRequests, true, true)]
     public async Task Keeps_a_limited_number_of_ranges_that_have_ended(int otherRanges, bool isOngoing, bool isKept)
     {
         var first = await ReadAsync();

@@ -386,7 +386,7 @@ public sealed class HistoryQuerierTests : ArchiveTestBase
         {
             var query = new TopQuery { FromMs = toMs - (48 * HourMs), ToMs = toMs, By = TopBy.Last };
             query.Selector = NodeTestData.CreateSelector("system.cpu.load_average.1m");
-            var reader = new Seed.Api.TopNodesReader(new NodeHistory(Harness.Registry, History, Warnings.Add));
+            var reader = new Seed.Api.TopNodesReader(new NodeHistory(Harness.Registry, History, Warnings.Add), Harness.Clock);
             var response = await reader.ReadAsync(query, [new FleetNode { NodeId = "n1" }], CancellationToken.None);
             return Assert.Single(Assert.IsType<TopResponse>(response).Entries).Last;
         }

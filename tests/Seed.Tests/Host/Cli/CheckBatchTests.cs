@@ -53,7 +53,8 @@ public sealed class CheckBatchTests : CliTestBase
         using var seed = new TestConfigStore();
         seed.Put("checks", "a", settings);
 
-        CheckBatch.Apply(seed.Service, new ChangeChecks { Action = CheckAction.Pause, Names = { "a" } }, TestConfigStore.Admin);
+        CheckBatchHandler.Apply(
+            seed.Service, new ChangeChecks { Action = CheckAction.Pause, Names = { "a" } }, TestConfigStore.Admin);
 
         Assert.Matches("hunter2hunter2hunter2.*enabled", seed.Store.Current.Find("checks", "a")!.Body);
     }

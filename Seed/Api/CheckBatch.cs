@@ -1,14 +1,12 @@
 using ClusterMonitor.Seed.Alerting.Checks.Definitions;
-using ClusterMonitor.Seed.ControlPlane.Auth;
-using ClusterMonitor.Seed.ControlPlane.Store;
 
-namespace ClusterMonitor.Seed.Configuration.Applying;
+namespace ClusterMonitor.Seed.Api;
 
 /// <summary>Converts a <see cref="ChangeChecks"/> request to an <see cref="ApplyConfig"/> transaction.</summary>
 internal sealed class CheckBatch
 {
-    /// <summary>A spelling suggestion compares the names of all checks.</summary>
-    private const int MaxSuggestions = 20;
+    /// <summary>The largest number of checks that a seed can store.</summary>
+    public const int MaxNames = 10_000;
 
     /// <summary>Keeps the response below the maximum message size, together with the names of all checks.</summary>
     private const int MaxErrorBytes = 1 << 20;
@@ -27,9 +25,9 @@ internal sealed class CheckBatch
 
         _request = request;
         Names = [.. request.Names.Distinct()];
-        if (Names.Count is 0 or > ConfigService.MaxEntriesPerKind)
+        if (Names.Count is 0 or > MaxNames)
         {
-            throw UserError.ForField("names", $"must list 1 to {ConfigService.MaxEntriesPerKind} checks");
+            throw UserError.ForField("names", $"must list 1 to {MaxNames} checks");
         }
 
         Transaction = new ApplyConfig { DryRun = request.DryRun, User = request.User, SkipRejected = true };
@@ -39,20 +37,7 @@ internal sealed class CheckBatch
 
     public ApplyConfig Transaction { get; }
 
-    /// <summary>Executes the request of a caller without a scope.</summary>
-    public static IMessage Apply(ConfigService service, ChangeChecks request, Caller caller)
-    {
-        var batch = new CheckBatch(request);
-        using (FileReadScope.Begin())
-        {
-            foreach (var name in batch.Names)
-            {
-                batch.Add(name, batch.Read(service, name));
-            }
-        }
-
-        return batch.Complete(service.ApplyAll(batch.Transaction, caller));
-    }
+    public int ErrorCount => _errors.Count;
 
     /// <param name="response">The <see cref="ConfigItem"/> of the check, or the reason why it cannot be read.</param>
     public void Add(string name, IMessage response)
@@ -108,20 +93,6 @@ internal sealed class CheckBatch
     }
 
     private static HoconScalar? ToValue(string text) => text.Length > 0 ? new HoconScalar(text, quoted: true, default) : null;
-
-    private IMessage Read(ConfigService service, string name)
-    {
-        try
-        {
-            return _errors.Count < MaxSuggestions
-                ? service.Get(ChecksFile.Kind, name)
-                : service.Find(ChecksFile.Kind, name) ?? throw EntryValidator.CreateNotFoundError(ChecksFile.Kind, name, candidates: []);
-        }
-        catch (ConfigError e)
-        {
-            return e.ToResponse();
-        }
-    }
 
     private HoconObject Change(HoconObject body)
     {

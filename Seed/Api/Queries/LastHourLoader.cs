@@ -1,10 +1,12 @@
 using System.Text.RegularExpressions;
 using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.History;
 using ClusterMonitor.Seed.History.Archive;
+using ClusterMonitor.Seed.History.LastHour;
 using ClusterMonitor.Seed.History.Mapping;
 using ClusterMonitor.Seed.History.Query;
 
-namespace ClusterMonitor.Seed.History.LastHour;
+namespace ClusterMonitor.Seed.Api.Queries;
 
 /// <summary>Adds the newly stored samples of the summary metrics, and of the metrics on boards, to the cache every minute.</summary>
 internal sealed partial class LastHourLoader : ReceiveActor, IWithTimers
