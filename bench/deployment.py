@@ -35,7 +35,6 @@ FULL_AGENTS = 2  # Light agents do not report programs.
 TEAMS = 4
 OUTAGES_PER_CHECK = 2
 TIMEOUT_SECONDS = 1800
-LAST_HOUR_SECONDS = 150  # The seed loads the last hour in passes a minute apart, and this much arrived at once.
 MINUTE_TIER = 2
 RESTARTED, RECEIVING = "restarted", "receiving"
 
@@ -289,5 +288,4 @@ def start(folder: Path, build: Build, size: Size, case: str, block_seconds: int 
         deployment.run_seed()
         if case == RECEIVING:
             deployment.connect_agents(JOURNAL_SECONDS, block_seconds)
-            time.sleep(0 if build.is_baseline else LAST_HOUR_SECONDS)
         yield deployment

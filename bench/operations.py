@@ -46,7 +46,7 @@ RUNS = range(3)
 MAX_INCREASE_MS = 300
 USAGE_EXIT_CODE = 2
 MAX_SETTLE_SECONDS = 60
-WARM_SECONDS = 60  # The seed loads new samples into memory once a minute.
+WARM_SECONDS = 180  # The seed loads the last hour into memory in passes that are a minute apart.
 NAME_WIDTH = 66
 
 
