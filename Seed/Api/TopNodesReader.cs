@@ -48,7 +48,11 @@ internal sealed class TopNodesReader(INodeHistory history, TimeProvider clock)
                     response.NodesWithout++;
                     break;
                 case { Rejection: null, Entries.Count: > 0 } result:
-                    result.Entries.ForEach(series => series.Entry.Node = node.Identity?.Name ?? node.NodeId);
+                    foreach (var series in result.Entries)
+                    {
+                        series.Entry.Node = node.Identity?.Name ?? node.NodeId;
+                    }
+
                     allEntries.AddRange(result.Entries);
                     response.Unit = result.Unit;
                     response.NodesFailed += result.IsIncomplete ? 1 : 0;

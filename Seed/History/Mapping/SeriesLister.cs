@@ -28,7 +28,7 @@ internal sealed class SeriesLister(IReadOnlyList<ImmutableArray<LabelMatcher>> s
     {
         if (_namesMetrics)
         {
-            // These series are few, and queries usually have cached them.
+            // There are few of these series, and they are usually already cached.
             return [.. selectors.SelectMany(matchers => SeriesMap.ForSchema(schema).Select(matchers, target))];
         }
 
