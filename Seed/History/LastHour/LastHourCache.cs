@@ -30,7 +30,7 @@ internal sealed class LastHourCache(Func<long> getMaxBytes)
 
     public long SizeBytes => Interlocked.Read(ref _bytes);
 
-    /// <summary>Gets whether the size limit is reached. Slots are not evicted, because each fleet query would replace all of them.</summary>
+    /// <summary>Gets whether the size limit is reached. Slots are not evicted, because each fleet query would replace them all.</summary>
     public bool IsFull => SizeBytes >= getMaxBytes();
 
     /// <summary>Returns the time from which a node's samples are kept. Longer charts need every hour without rollups.</summary>
