@@ -426,7 +426,7 @@ seed_upgraded() {
 
 # The old agent speaks another protocol: what it samples meanwhile it can only leave to the new one.
 agent_upgraded() {
-    until_true 20 on agent sh -c "journalctl -u clustermonitor-agent | grep -q 'upgrade this node'"
+    until_true 20 on agent sh -c "journalctl -u clustermonitor-agent | grep -q 'upgrade the connecting program'"
     until_true 30 passed_since_upgrade 15
     date +%s >>"$work/between"
     on agent dpkg -i "/packages/$(package agent)"
