@@ -27,7 +27,7 @@ public abstract class ChromiumTestBase : IAsyncLifetime
 
     public virtual Task InitializeAsync() => Task.CompletedTask;
 
-    public async Task DisposeAsync()
+    public virtual async Task DisposeAsync()
     {
         await (_browser?.DisposeAsync() ?? default);
         await Fleet.DisposeAsync();

@@ -40,6 +40,33 @@ public sealed class NodePageTests : ChromiumTestBase
         AssertNoBrowserErrors();
     }
 
+    /// <summary>Swap space belongs to the whole host, so the agent reads the kernel files of a server that uses 12 of 32 GiB.</summary>
+    [FactRequires("chromium")]
+    public async Task Swap_in_use_is_charted_and_can_be_filtered_on()
+    {
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        var config = Path.Combine(Fleet.Folder, "agent.conf");
+        var root = Path.Combine(RepositoryPaths.Root, "tests/NodeAgent.Tests/Fixtures/server-4.14");
+        await File.WriteAllTextAsync(config, $"monitor.agent.root = \"{root}\"");
+        Fleet.StartAgent("b", "--config", config);
+        await Fleet.WaitForStateAsync("b", "up");
+        await SignInAsync("operator");
+
+        // Only visible charts are loaded.
+        await Page.SetViewportAsync(new() { Width = 1280, Height = 3000 });
+        await NavigateAsync("node?name=b&range=5m");
+        await WaitForExpressionAsync("""
+            [...document.querySelectorAll('#charts .chart')].some(chart =>
+              /^Swap.*used\s*12(\.0)? GiB.*free\s*20(\.0)? GiB/s.test(chart.innerText))
+            """);
+
+        await NavigateAsync("./?filter=swap>37 swap<39");
+        await WaitForExpressionAsync("[...document.querySelectorAll('#table tbody .name')].map(name => name.textContent).join() === 'b'");
+        await NavigateAsync("./?filter=b swap>39");
+        await WaitForExpressionAsync("/No nodes match/.test(document.querySelector('main').innerText)");
+        AssertNoBrowserErrors();
+    }
+
     private async Task VerifyProgramChartsAsync()
     {
         await WaitForExpressionAsync("document.querySelector('#processes tbody a')");
