@@ -134,7 +134,8 @@ internal sealed class ReportHtmlWriter(ReportResponse report, ReportPeriod perio
 
     protected override string RenderSecondaryText(string text) => $"<span style=\"font-size:12px;{MutedStyle}\">{Encode(text)}</span>";
 
-    protected override string RenderDays(IReadOnlyList<AvailabilityRatio> days) => RenderDailyAvailability(days, 3);
+    /// <summary>With wider cells, the table of a month with 31 days would not fit a 360 px phone.</summary>
+    protected override string RenderDays(IReadOnlyList<AvailabilityRatio> days) => RenderDailyAvailability(days, 2);
 
     private static string GetColor(Level level) => level switch
     {
