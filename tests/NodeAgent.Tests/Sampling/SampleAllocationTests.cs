@@ -10,6 +10,7 @@ namespace ClusterMonitor.NodeAgent.Tests.Sampling;
 public sealed class SampleAllocationTests
 {
     private const int Seconds = 600;
+    private const int Rounds = 4;
 
     // Collectors allocate paths, so the length of the root must not depend on the location of the clone. Tests run in the output directory.
     private const string FixtureRoot = "/proc/self/cwd/Fixtures/vm-6.18";
@@ -24,25 +25,26 @@ public sealed class SampleAllocationTests
         var sampler = new Sampler(state, _clock);
         long sentBytes = 0;
 
-        // Warm up first so that opening files and growing buffers are not measured.
-        CollectSamples(Seconds);
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        CollectSamples(Seconds);
-        var bytesPerSample = (GC.GetAllocatedBytesForCurrentThread() - before) / Seconds;
+        // The first round opens files and grows buffers. Any round can allocate pooled buffers again, because the pool is shared with the
+        // tests that run in parallel, and their garbage collections trim it.
+        var bytesPerSample = Enumerable.Range(0, Rounds).Min(_ => MeasureBytesPerSample());
 
         // The clock metrics do not come from the fixture.
         var columns = state.LatestSample!.Schema.Descriptors.Count(d => !d.Name.Contains(".clock.", StringComparison.Ordinal));
-        Assert.Equal((2 * Seconds, 84), (state.SampleCount, columns));
+        Assert.Equal((Rounds * Seconds, 84), (state.SampleCount, columns));
         Assert.InRange(bytesPerSample, 1, 6_000);
 
-        void CollectSamples(int samples)
+        long MeasureBytesPerSample()
         {
-            for (var second = 0; second < samples; second++)
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            for (var second = 0; second < Seconds; second++)
             {
                 _clock.Advance(TimeSpan.FromSeconds(1));
                 sampler.Tick();
                 sentBytes += state.CreateLiveSample(state.LatestSample!, 0).CalculateSize();
             }
+
+            return (GC.GetAllocatedBytesForCurrentThread() - before) / Seconds;
         }
     }
 }
