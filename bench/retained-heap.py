@@ -44,6 +44,7 @@ LISTINGS = [
 API_ARGUMENTS = {
     "boards/{name}": None,
     "checks/{name}": None,
+    "checks/{name}/changes": None,
     "config/{kind}": "config/boards",
     "config/{kind}/{name}": "config/boards/benchmark",
     "explorer": "explorer?metric=cpu",
