@@ -27,9 +27,9 @@ public sealed class CodeStyleTests
         ["tests/Seed.Tests/Configuration/ConfigApiTests.cs"] = "polls the state of the seed",
         ["tests/Seed.Tests/Fleet/Nodes/NodeRegistryHarness.cs"] = "polls the archive",
         ["tests/TestKit/ScriptedServer.cs"] = "simulates a stalled server",
-        ["tests/EndToEnd/ArchiveCrashTests.cs"] = "kills a seed at random times",
-        ["tests/EndToEnd/IdleTests.cs"] = "counts wake-ups over a fixed period",
-        ["tests/EndToEnd/FaultInjectingProxy.cs"] = "simulates a slow or stalled network",
+        ["tests/EndToEnd/Storage/ArchiveCrashTests.cs"] = "kills a seed at random times",
+        ["tests/EndToEnd/Fleet/IdleTests.cs"] = "counts wake-ups over a fixed period",
+        ["tests/EndToEnd/Harness/FaultInjectingProxy.cs"] = "simulates a slow or stalled network",
         ["tests/Load/Light/LightAgent.cs"] = "waits before it reconnects, as an agent does",
         ["tests/Load/LoadGenerator.cs"] = "runs until it is stopped",
     };
