@@ -9,7 +9,7 @@ namespace ClusterMonitor.Messages.Metrics;
 /// Stores the top processes of a set of samples in columnar form. The same processes recur across samples, so each name is stored once.
 /// </summary>
 /// <param name="Counts">The number of entries in each sample.</param>
-/// <param name="Names">The distinct process names in UTF-8, each optionally followed by a separator, a script and a count.</param>
+/// <param name="Names">The distinct process names in UTF-8, each optionally followed by a script, a count and a user.</param>
 internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
 {
     public const int MaxPerSample = 8;
@@ -17,8 +17,10 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
     /// <summary>The maximum length of a process name, in UTF-8 bytes.</summary>
     public const int MaxNameBytes = 255;
 
-    // This byte never occurs in UTF-8, so it cannot be part of a name.
+    // These bytes never occur in UTF-8, so they cannot be part of a name.
     private const byte ScriptSeparator = 0xFF;
+    private const byte UserSeparator = 0xFE;
+    private const byte EstimateMarker = 0xFD;
 
     // The count is stored as text after the script, so that a reader that does not support counts displays it as part of the script.
     private const char CountPrefix = '×';
@@ -52,12 +54,12 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
         }
 
         var entries = samples.Where(s => !s.IsDefault).SelectMany(s => s).ToArray();
-        var names = new Dictionary<(string Name, string Script, int Count), int>();
+        var names = new Dictionary<ProcessSample, int>();
         var processes = new Dictionary<(int Pid, int Name), int>();
         var processIndexes = new long[entries.Length];
         for (var i = 0; i < entries.Length; i++)
         {
-            var program = (entries[i].Name, entries[i].Script, entries[i].Count);
+            var program = entries[i] with { Pid = 0, CpuPermyriad = 0, ResidentBytes = 0, Threads = 0 };
             ref var name = ref CollectionsMarshal.GetValueRefOrAddDefault(names, program, out var exists);
             if (!exists)
             {
@@ -73,7 +75,7 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
             processIndexes[i] = process;
         }
 
-        var bytes = names.Keys.Select(key => EncodeName(key.Name, key.Script, key.Count)).ToArray();
+        var bytes = names.Keys.Select(EncodeName).ToArray();
         if (Array.Find(bytes, b => b.Length > MaxNameBytes) is { } tooLong)
         {
             throw new ArgumentException($"process name is {tooLong.Length} bytes long; the maximum is {MaxNameBytes}", nameof(samples));
@@ -125,16 +127,12 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
         for (var k = 0; k < byProcess.Length; k++)
         {
             var process = ProcessIndexes[byProcess[k]];
-            var (name, script, processCount) = names[CheckRange(NameIndexes[process], 0, names.Length - 1)];
-            entries[byProcess[k]] = new ProcessSample(
-                CheckRange(Pids[process], int.MinValue, int.MaxValue),
-                name,
-                CheckRange(Cpu[k], int.MinValue, int.MaxValue),
-                ResidentBytes[k],
-                CheckRange(ThreadCounts[k], int.MinValue, int.MaxValue))
+            entries[byProcess[k]] = names[CheckRange(NameIndexes[process], 0, names.Length - 1)] with
             {
-                Script = script,
-                Count = processCount,
+                Pid = CheckRange(Pids[process], int.MinValue, int.MaxValue),
+                CpuPermyriad = CheckRange(Cpu[k], int.MinValue, int.MaxValue),
+                ResidentBytes = ResidentBytes[k],
+                Threads = CheckRange(ThreadCounts[k], int.MinValue, int.MaxValue),
             };
         }
 
@@ -149,11 +147,27 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
         return result.MoveToImmutable();
     }
 
-    // A script name is truncated to the remaining space, so that it cannot cause a block to be rejected.
-    private static byte[] EncodeName(string name, string script, int count)
+    // The script is truncated to the remaining space, so that it cannot cause a block to be rejected.
+    private static byte[] EncodeName(ProcessSample program)
     {
-        var nameBytes = Encoding.UTF8.GetBytes(name);
-        var space = Math.Max(0, MaxNameBytes - nameBytes.Length - 1);
+        var nameBytes = Encoding.UTF8.GetBytes(program.Name);
+        byte[] suffix = program.User.Length > 0 ? [UserSeparator, .. Encoding.UTF8.GetBytes(program.User)] : [];
+        if (program.IsMemoryEstimated)
+        {
+            suffix = [.. suffix, EstimateMarker];
+        }
+
+        if (nameBytes.Length + suffix.Length > MaxNameBytes)
+        {
+            suffix = [];
+        }
+
+        var space = Math.Max(0, MaxNameBytes - nameBytes.Length - suffix.Length - 1);
+        return [.. nameBytes, .. EncodeScript(program.Script, program.Count, space), .. suffix];
+    }
+
+    private static byte[] EncodeScript(string script, int count, int space)
+    {
         var countBytes = Encoding.UTF8.GetBytes(FormattableString.Invariant($"{(script.Length > 0 ? " " : "")}{CountPrefix}{count}"));
 
         // A script that looks like it ends with a count needs an explicit one.
@@ -164,19 +178,36 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
 
         Span<byte> scriptBytes = stackalloc byte[space - countBytes.Length];
         Utf8.FromUtf16(script, scriptBytes, out _, out var length);
-        return length + countBytes.Length == 0 ? nameBytes : [.. nameBytes, ScriptSeparator, .. scriptBytes[..length], .. countBytes];
+        return length + countBytes.Length == 0 ? [] : [ScriptSeparator, .. scriptBytes[..length], .. countBytes];
     }
 
-    private static (string Name, string Script, int Count) DecodeName(byte[] bytes)
+    private static ProcessSample DecodeName(byte[] encoded)
     {
-        var separator = Array.IndexOf(bytes, ScriptSeparator);
-        if (separator < 0)
+        var isEstimated = encoded is [.., EstimateMarker];
+        ReadOnlySpan<byte> bytes = isEstimated ? encoded.AsSpan(..^1) : encoded;
+        var user = RemoveSuffix(ref bytes, UserSeparator);
+        var (script, count) = SplitCount(RemoveSuffix(ref bytes, ScriptSeparator));
+        return new ProcessSample(0, Encoding.UTF8.GetString(bytes), 0, 0, 0)
         {
-            return (Encoding.UTF8.GetString(bytes), "", 1);
+            Script = script,
+            Count = count,
+            User = user,
+            IsMemoryEstimated = isEstimated,
+        };
+    }
+
+    /// <summary>Removes a separator and the text that follows it, and returns that text.</summary>
+    private static string RemoveSuffix(ref ReadOnlySpan<byte> bytes, byte separator)
+    {
+        var index = bytes.IndexOf(separator);
+        if (index < 0)
+        {
+            return "";
         }
 
-        var (script, count) = SplitCount(Encoding.UTF8.GetString(bytes.AsSpan(separator + 1)));
-        return (Encoding.UTF8.GetString(bytes.AsSpan(0, separator)), script, count);
+        var text = Encoding.UTF8.GetString(bytes[(index + 1)..]);
+        bytes = bytes[..index];
+        return text;
     }
 
     private static (string Script, int Count) SplitCount(string text)

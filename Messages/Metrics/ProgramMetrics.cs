@@ -11,6 +11,9 @@ public static class ProgramMetrics
     /// <summary>The resident memory at the last reading.</summary>
     public const string Memory = "program.memory.usage";
 
+    /// <summary>1 while <see cref="Memory"/> is an estimate. Only programs whose memory has been estimated have this series.</summary>
+    public const string MemoryEstimated = "program.memory.estimated";
+
     /// <summary>The attribute that names the program. See <see cref="GetProgramName"/>.</summary>
     public const string Attribute = "program";
 
@@ -27,11 +30,15 @@ public static class ProgramMetrics
     public static bool IsProgramMetric(string name) => name is Cpu or Memory;
 
     /// <summary>Describes the CPU usage of a program, in thousandths of a core.</summary>
-    public static MetricDescriptor DescribeCpu(string program) => MetricDescriptor.Of(Cpu, "1", MetricKind.Gauge, -3, (Attribute, program));
+    /// <param name="user">The person who runs the program, or an empty string for system accounts.</param>
+    public static MetricDescriptor DescribeCpu(string program, string user = "") => Describe(Cpu, "1", -3, program, user);
 
     /// <summary>Describes the memory of a program, in units of <see cref="MemoryResolutionBytes"/>.</summary>
-    public static MetricDescriptor DescribeMemory(string program) =>
-        MetricDescriptor.Of(Memory, "By", MetricKind.Gauge, 5, (Attribute, program));
+    public static MetricDescriptor DescribeMemory(string program, string user = "") => Describe(Memory, "By", 5, program, user);
+
+    /// <summary>Describes the flag that marks the memory of a program as an estimate.</summary>
+    public static MetricDescriptor DescribeMemoryEstimated(string program, string user = "") =>
+        Describe(MemoryEstimated, "1", 0, program, user);
 
     /// <summary>Returns the attribute value for the name of a process, which includes its script.</summary>
     public static string GetProgramName(string processName)
@@ -55,4 +62,8 @@ public static class ProgramMetrics
 
         return name.Length == 0 ? "_" : name;
     }
+
+    private static MetricDescriptor Describe(string metric, string unit, int scale, string program, string user) => user.Length == 0
+        ? MetricDescriptor.Of(metric, unit, MetricKind.Gauge, scale, (Attribute, program))
+        : MetricDescriptor.Of(metric, unit, MetricKind.Gauge, scale, (Attribute, program), (UserMetrics.Attribute, user));
 }

@@ -219,18 +219,9 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             live.Delta = delta;
         }
 
-        foreach (var p in collected.Sample.Processes)
+        foreach (var process in collected.Sample.Processes)
         {
-            live.Processes.Add(new ProcessEntry
-            {
-                Pid = p.Pid,
-                Name = p.Name,
-                Script = p.Script,
-                Count = p.Count > 1 ? p.Count : 0,
-                CpuPermyriad = p.CpuPermyriad,
-                ResidentBytes = p.ResidentBytes,
-                Threads = p.Threads,
-            });
+            live.Processes.Add(process.ToProto());
         }
 
         return live;

@@ -55,7 +55,9 @@ internal sealed class PackedSamples
         for (var i = 0; i < processes.Length; i++)
         {
             var index = (int)Read(ref bytes);
-            var known = index >= 0 ? baseline[index] : new ProcessSample(0, ReadText(ref bytes), 0, 0, 0) { Script = ReadText(ref bytes) };
+            var known = index >= 0
+                ? baseline[index]
+                : new ProcessSample(0, ReadText(ref bytes), 0, 0, 0) { Script = ReadText(ref bytes), User = ReadText(ref bytes) };
             processes[i] = known with
             {
                 Pid = (int)(known.Pid + Read(ref bytes)),
@@ -63,6 +65,7 @@ internal sealed class PackedSamples
                 CpuPermyriad = (int)Read(ref bytes),
                 Threads = (int)Read(ref bytes),
                 Count = (int)Read(ref bytes),
+                IsMemoryEstimated = Read(ref bytes) != 0,
             };
         }
 
@@ -182,7 +185,7 @@ internal sealed class PackedSamples
         foreach (var process in processes)
         {
             var index = baseline.Length - 1;
-            while (index >= 0 && (baseline[index].Name != process.Name || baseline[index].Script != process.Script))
+            while (index >= 0 && !baseline[index].IsSameProgram(process))
             {
                 index--;
             }
@@ -192,6 +195,7 @@ internal sealed class PackedSamples
             {
                 WriteText(process.Name);
                 WriteText(process.Script);
+                WriteText(process.User);
             }
 
             var known = index < 0 ? default : baseline[index];
@@ -200,6 +204,7 @@ internal sealed class PackedSamples
             Write(process.CpuPermyriad);
             Write(process.Threads);
             Write(process.Count);
+            Write(process.IsMemoryEstimated ? 1 : 0);
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Fleet.Nodes;
 using ClusterMonitor.Seed.History;
@@ -133,16 +132,7 @@ internal static class NodeMessageMapper
         liveSample.Values.AddRange(sample.Values);
         foreach (var process in sample.Processes)
         {
-            liveSample.Processes.Add(new ProcessEntry
-            {
-                Pid = process.Pid,
-                Name = process.Name,
-                Script = process.Script,
-                Count = process.Count > 1 ? process.Count : 0,
-                CpuPermyriad = process.CpuPermyriad,
-                ResidentBytes = process.ResidentBytes,
-                Threads = process.Threads,
-            });
+            liveSample.Processes.Add(process.ToProto());
         }
 
         return liveSample;
@@ -151,12 +141,6 @@ internal static class NodeMessageMapper
     private static Sample FromProto(LiveSample liveSample) => new(
         liveSample.TimeMs,
         [.. liveSample.Values],
-        ImmutableCollectionsMarshal.AsImmutableArray(liveSample.Processes
-            .Select(p => new ProcessSample(p.Pid, p.Name, p.CpuPermyriad, p.ResidentBytes, p.Threads)
-            {
-                Script = p.Script,
-                Count = p.Count,
-            })
-            .ToArray()),
+        [.. liveSample.Processes.Select(ProcessSample.FromProto)],
         (SampleFlags)liveSample.Flags);
 }

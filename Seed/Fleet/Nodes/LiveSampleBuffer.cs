@@ -125,17 +125,7 @@ internal sealed class LiveSampleBuffer(MemoryBudget? tailBudget, int blockSecond
             detail.Totals.Add(metric.Kind == MetricKind.Counter ? metric.ToDouble(latest.Values[i]) : double.NaN);
         }
 
-        detail.Processes.Add(
-            latest.Processes.Select(p => new ProcessEntry
-            {
-                Pid = p.Pid,
-                Name = p.Name,
-                Script = p.Script,
-                Count = p.Count,
-                CpuPermyriad = p.CpuPermyriad,
-                ResidentBytes = p.ResidentBytes,
-                Threads = p.Threads,
-            }));
+        detail.Processes.Add(latest.Processes.Select(process => new ProcessEntry(process.ToProto()) { Count = process.Count }));
     }
 
     /// <summary>Converts the top processes, reusing name strings from the previous sample to reduce retained memory.</summary>
@@ -144,23 +134,17 @@ internal sealed class LiveSampleBuffer(MemoryBudget? tailBudget, int blockSecond
         var processes = new ProcessSample[live.Processes.Count];
         for (var i = 0; i < processes.Length; i++)
         {
-            var p = live.Processes[i];
-            var name = p.Name;
-            var script = p.Script;
-            foreach (var previousProcess in LatestSample?.Processes ?? [])
+            var process = ProcessSample.FromProto(live.Processes[i]);
+            foreach (var previous in LatestSample?.Processes ?? [])
             {
-                if (previousProcess.Name == name)
+                if (previous.IsSameProgram(process))
                 {
-                    name = previousProcess.Name;
-                }
-
-                if (previousProcess.Script == script)
-                {
-                    script = previousProcess.Script;
+                    process = process with { Name = previous.Name, Script = previous.Script, User = previous.User };
+                    break;
                 }
             }
 
-            processes[i] = new ProcessSample(p.Pid, name, p.CpuPermyriad, p.ResidentBytes, p.Threads) { Script = script, Count = p.Count };
+            processes[i] = process;
         }
 
         return ImmutableCollectionsMarshal.AsImmutableArray(processes);

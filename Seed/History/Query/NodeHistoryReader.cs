@@ -83,6 +83,8 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
             Name = p.Name,
             Script = p.Script,
             Count = p.Count,
+            User = p.User,
+            IsMemoryEstimated = p.IsMemoryEstimated,
             CpuPermyriad = p.CpuPermyriad,
             ResidentBytes = p.ResidentBytes,
             Threads = p.Threads,
