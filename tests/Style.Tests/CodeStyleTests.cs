@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Acornima.Ast;
 
-namespace ClusterMonitor.Architecture.Tests;
+namespace ClusterMonitor.Style.Tests;
 
 /// <summary>Enforces style rules for all source files in the repository.</summary>
 public sealed class CodeStyleTests
@@ -76,7 +76,7 @@ public sealed class CodeStyleTests
     {
         var violations = Repository.Sources
             .Where(f =>
-                f.StartsWith("tests/", StringComparison.Ordinal) && !f.StartsWith("tests/Architecture.Tests/", StringComparison.Ordinal))
+                f.StartsWith("tests/", StringComparison.Ordinal) && !f.StartsWith("tests/Style.Tests/", StringComparison.Ordinal))
             .Where(f => !SleepAllowList.ContainsKey(f))
             .Where(f => SleepPattern.IsMatch(Repository.Read(f)));
         Violations.AssertNone(violations);

@@ -1,7 +1,7 @@
-namespace ClusterMonitor.Architecture.Tests;
+namespace ClusterMonitor.TestKit;
 
 /// <summary>Provides access to the files in the repository, excluding build output and tool directories.</summary>
-internal static class Repository
+public static class Repository
 {
     private static readonly string[] ExcludedDirectories =
     [
@@ -51,7 +51,7 @@ internal static class Repository
 }
 
 /// <summary>Reports all violations of a rule in a single assertion message.</summary>
-internal static class Violations
+public static class Violations
 {
     public static void AssertNone(IEnumerable<string> violations)
     {

@@ -1,7 +1,7 @@
 using Acornima;
 using Acornima.Ast;
 
-namespace ClusterMonitor.Architecture.Tests;
+namespace ClusterMonitor.Style.Tests;
 
 /// <summary>A parsed JavaScript module of the web UI.</summary>
 internal sealed class ParsedScript

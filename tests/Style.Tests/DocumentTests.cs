@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 
-namespace ClusterMonitor.Architecture.Tests;
+namespace ClusterMonitor.Style.Tests;
 
 /// <summary>Verifies the links, paths, titles, index and length of the documentation.</summary>
 [LinuxOnly]
@@ -37,6 +37,7 @@ public sealed class DocumentTests
             .SelectMany(m => m.Groups["text"].Value.Split(' '))
             .Select(word => word.TrimEnd('/', ',', ';', ':'))
             .Where(word => word.Contains('/') && TopLevelDirectories.Contains(word.Split('/')[0]) && PathPattern.IsMatch(word))
+            .Select(path => path.Split("/bin/Release/")[0]) // The product may not have been built.
             .Where(path => !Repository.Exists(path));
         Violations.AssertNone(broken);
     }
