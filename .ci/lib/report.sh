@@ -22,8 +22,9 @@ record_failure() {
   echo "$1" >>"$scratch/failures"
 }
 
+# has_failed [STAGE]: without an argument, any stage counts.
 has_failed() {
-  grep -qE "^[0-9]+ [1-9][0-9]* $1\$" "$scratch/counts"
+  grep -qE "^[0-9]+ [1-9][0-9]* ${1:-.*}\$" "$scratch/counts"
 }
 
 format_time() {
@@ -75,15 +76,23 @@ check() {
   fi
 }
 
-# run_tests NAME COMMAND…: adds up the results of `dotnet test`. Skipped tests and a run without results count as failures.
+# sum_test_results OUTPUT: prints the numbers of passed, failed and skipped tests.
+sum_test_results() {
+  sed -nE 's/.*(Passed!|Failed!|Skipped!) +- Failed: +([0-9]+), Passed: +([0-9]+), Skipped: +([0-9]+),.*/\2 \3 \4/p' "$1" |
+    awk '{ f += $1; p += $2; s += $3 } END { print p + 0, f + 0, s + 0 }'
+}
+
+# list_failed_tests OUTPUT: prints the name of a theory once for each failed case.
+list_failed_tests() {
+  sed -nE 's/^  Failed ([[:alnum:]_.+]+).*/\1/p' "$1"
+}
+
+# run_tests NAME OUTPUT COMMAND…: adds up the results of `dotnet test`. Skipped tests and a run without results count as failures.
 run_tests() {
-  local name=$1 code=0 began=$SECONDS output passed failed skipped
-  shift
-  output=$(mktemp -p "$scratch")
+  local name=$1 output=$2 code=0 began=$SECONDS passed failed skipped
+  shift 2
   "$@" >"$output" 2>&1 || code=$?
-  read -r passed failed skipped < <(
-    sed -nE 's/.*(Passed!|Failed!) +- Failed: +([0-9]+), Passed: +([0-9]+), Skipped: +([0-9]+),.*/\2 \3 \4/p' "$output" |
-      awk '{ f += $1; p += $2; s += $3 } END { print p + 0, f + 0, s + 0 }')
+  read -r passed failed skipped < <(sum_test_results "$output")
   failed=$((failed + skipped))
   if ((failed == 0 && (code != 0 || passed == 0))); then failed=1; fi
   count "$passed" "$failed"
@@ -91,8 +100,7 @@ run_tests() {
   if ((failed == 0)); then
     { echo "ok    $summary"; sed -nE 's/^Passed! .*Duration: (.*) - (.*)\.dll.*/        \2: \1/p' "$output"; } | print_atomically
   else
-    { echo "FAIL  $summary"; grep -vE '^\s*(Passed |Skipped |\[xUnit\.net )' "$output" | tail -n 150 || true; } | print_atomically
-    label_failed_tests "$output" "$@"
+    { echo "FAIL  $summary"; grep -vE '^\s*(Passed |\[xUnit\.net )' "$output" | tail -n 150 || true; } | print_atomically
     grep -A 4 '^  Failed ' "$output" | grep -vE '^(--| +(Error Message|Stack Trace):)' >>"$scratch/failures" || true
     # The failure of an end-to-end test includes the logs of its programs, whose last warnings usually name the cause.
     grep -E '[0-9]Z (WARN|ERROR) ' "$output" | tail -n 8 >>"$scratch/failures" || true
@@ -102,16 +110,7 @@ run_tests() {
 # label_failed_tests OUTPUT COMMAND…: reruns each failed test alone to show whether it is flaky or broken. The result of the stage does not
 # change. Only the first five tests are rerun, because each can wait for several minutes. All cases of a theory are rerun together.
 label_failed_tests() {
-  local output=$1 test label rerun command=()
-  shift
-  while (($#)); do
-    case $1 in
-      --filter) shift ;;
-      --no-build) ;;
-      *) command+=("$1") ;;
-    esac
-    shift
-  done
+  local output=$1 test label rerun command=("${@:2}")
   rerun=$(mktemp -p "$scratch")
   while read -r test; do
     label=BROKEN
@@ -120,7 +119,7 @@ label_failed_tests() {
       grep -q '^Passed!' "$rerun" || label='NOT RERUN'
     fi
     echo "$label: $test" | tee -a "$scratch/labels" | print_atomically
-  done < <(sed -nE 's/^  Failed ([[:alnum:]_.+]+).*/\1/p' "$output" | sort -u | head -n 5)
+  done < <(list_failed_tests "$output" | sort -u | head -n 5)
 }
 
 # Repeats the times and failures at the end, which is the part of a long log that people see. Fails if any check has failed.

@@ -3,15 +3,54 @@
 
 read -ra test_command < <(grep -m 1 '^dotnet test' README.md)
 
-stage_tools() {
-  check 'Debian packages' install_tools
-  check 'Kubernetes API server' install_kubernetes
-  check 'OpenID Connect provider' install_oidc_provider
+# A slow test may also have requirements, which then determine its stage. See tests/TestKit/ExtendedSuiteDiscoverer.cs.
+declare -A test_filters=(
+  [browser]='Stage=browser' [terminal]='Stage=terminal' [postgres]='Stage=postgres' [servers]='Stage=servers'
+  [slow]='(Suite=Extended&Stage!=browser&Stage!=terminal&Stage!=postgres&Stage!=servers)'
+)
+
+# run_suite NAME FILTER COMMAND…: runs the tests that match FILTER, which may be empty. If the same stages have left a list of failed
+# tests, only those run.
+run_suite() {
+  local name=$1 filter=$2 command=("${@:3}") output=${scratch:?}/${current_stage:?}.log arguments=() rerun_filter stage
+  local failed_tests=${state:?}/failed-tests/$current_stage
+  rerun_filter=$(get_rerun_filter "$failed_tests" "${command[@]}")
+  if [[ -n $rerun_filter ]]; then
+    name="the failed tests of $name"
+    filter=$rerun_filter
+  fi
+  if [[ -n $filter ]]; then arguments=(--no-build --filter "$filter"); fi
+  for stage in ${current_stage//,/ }; do forget_failed_tests "$stage"; done
+  run_tests "$name" "$output" "${command[@]}" "${arguments[@]}"
+  save_failed_tests "$output" "$failed_tests"
+  label_failed_tests "$output" "${command[@]}"
+}
+
+# The Debug configuration keeps this build, which has no analyzers, apart from that of the build stage.
+stage_style() {
+  local formatting
+  check 'C# formatting' dotnet format whitespace . --folder --verify-no-changes &
+  formatting=$!
+  run_tests 'line lengths, code style and documentation links' "$scratch/style.log" dotnet test tests/Style.Tests
+  wait "$formatting"
 }
 
 stage_lint() {
   check 'scripts: ESLint, tsc, ruff, mypy, ShellCheck, actionlint' .ci/lint-scripts
-  check 'C# formatting' dotnet format whitespace . --folder --verify-no-changes
+}
+
+# Installs the tools of the selected stages. If none of them has any, this stage was selected by name, and installs all tools.
+stage_tools() {
+  local stage users=()
+  # shellcheck disable=SC2154 # Defined in tools.sh.
+  for stage in "${!tools_by_stage[@]}"; do
+    if is_selected "$stage"; then users+=("$stage"); fi
+  done
+  check 'Debian packages' install_tools "${users[@]}"
+  if is_selected servers; then
+    check 'Kubernetes API server' install_kubernetes
+    check 'OpenID Connect provider' install_oidc_provider
+  fi
 }
 
 stage_build() {
@@ -20,30 +59,40 @@ stage_build() {
 
 stage_test() {
   # A different value of RunAnalyzersDuringBuild would cause a second build.
-  run_tests "${test_command[*]}, without optional tools" \
+  run_suite "${test_command[*]}, without optional tools" '' \
     env -u DOTNET_TieredPGO -u DOTNET_TC_CallCountThreshold -u DOTNET_EnableWriteXorExecute \
     RunAnalyzersDuringBuild=true PATH="$(create_plain_path)" "${test_command[@]}"
 }
 
 stage_programs() {
-  check 'programs, compiled ahead of time' .ci/compile-ahead "${scratch:?}/programs"
+  if ${is_rerun:?} && has_current_programs; then
+    check 'programs, reused from an earlier run' restore_programs "$scratch/programs"
+  else
+    check 'programs, compiled ahead of time' compile_programs
+  fi
+}
+
+compile_programs() {
+  .ci/compile-ahead "$scratch/programs" && save_programs "$scratch/programs"
 }
 
 stage_browser() {
-  check 'Chromium' install_programs chromium chromium-headless-shell
-  run_tests 'the browser tests' "${test_command[@]}" --no-build tests/EndToEnd --filter Stage=Browser
+  run_suite 'the browser suite' "${test_filters[browser]}" "${test_command[@]}" tests/EndToEnd
 }
 
-stage_extended() {
-  export MONITOR_TEST_LINTERS=installed MONITOR_TEST_RABBITMQ=/usr/lib/rabbitmq/bin
-  export MONITOR_TEST_KUBERNETES=$scratch/kubernetes/bin MONITOR_TEST_OIDC=$scratch/oidc
-  check 'PostgreSQL' start_postgres
-  check 'mail server' start_mail_server
-  check 'Postfix and Dovecot' start_postfix_server
-  check 'IRC server' start_irc_server
-  check 'an independent decoder reads the format in docs/dev/storage.md' python3 bench/read-block.py \
-    tests/Messages.Tests/Fixtures/wire/sampleblock-v3-recording.bin --is tests/Messages.Tests/Fixtures/recording/node-10min.csv.gz
-  run_tests 'the extended suite' "${test_command[@]}" --no-build --filter 'Suite=Extended&Stage!=Browser'
+# run_extended_tests STAGE…: the stages share one test run, so that their waits overlap and the tests are discovered only once.
+run_extended_tests() {
+  local stage filter=''
+  for stage; do filter+="|${test_filters[$stage]}"; done
+  if is_selected postgres; then check 'PostgreSQL' start_postgres; fi
+  if is_selected servers; then
+    export MONITOR_TEST_LINTERS=installed MONITOR_TEST_RABBITMQ=/usr/lib/rabbitmq/bin
+    export MONITOR_TEST_KUBERNETES=$scratch/kubernetes/bin MONITOR_TEST_OIDC=$scratch/oidc
+    check 'mail server' start_mail_server
+    check 'Postfix and Dovecot' start_postfix_server
+    check 'IRC server' start_irc_server
+  fi
+  run_suite "the extended suite ($*)" "${filter#|}" "${test_command[@]}"
 }
 
 stage_packages() {
@@ -85,6 +134,8 @@ build_windows_installers() {
 
 # The timeout allows for 20 starts of the seed on a busy machine. See docs/reference/reliability.md.
 stage_faults() {
+  check 'an independent decoder reads the format in docs/dev/storage.md' python3 bench/read-block.py \
+    tests/Messages.Tests/Fixtures/wire/sampleblock-v3-recording.bin --is tests/Messages.Tests/Fixtures/recording/node-10min.csv.gz
   check 'kills, a full disk and a locked database' timeout 900 python3 bench/faults/run.py short --built Release
   check 'an overloaded seed' timeout 900 python3 bench/faults/overload.py --quick --built Release
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Installs the programs that tests use, and runs temporary servers in $scratch. A missing server skips tests, which counts as a failure.
 
-# The programs that a fresh machine may lack, and their Debian packages.
+# The programs and files that a fresh machine may lack, and their Debian packages.
 declare -A tools=(
   [ip]=iproute2 [tmux]=tmux [screen]=screen [script]=bsdutils [unshare]=util-linux [python3]=python3 [ssh]=openssh-client
   [ssh-keygen]=openssh-client [sshd]=openssh-server [exim4]=exim4-daemon-light [ngircd]=ngircd [chromium]=chromium [openssl]=openssl
@@ -11,21 +11,39 @@ declare -A tools=(
   [redis-server]=redis-server [apache2]=apache2-bin [haproxy]=haproxy [mariadbd]=mariadb-server [pgbouncer]=pgbouncer
   [snmpd]=snmpd [snmpwalk]=snmp [dovecot]=dovecot-imapd [chronyd]=chrony [etcd]=etcd-server
   [snmpsimd]=snmpsim [promtool]=prometheus [curl]=curl [sqlite3]=sqlite3 [chromium-headless-shell]=chromium-headless-shell
+  [postgres]=postgresql [/lib/systemd/systemd-journal-remote]=systemd-journal-remote [/usr/share/terminfo/p/putty]=ncurses-term
+  [/usr/lib/wine/wine64]=wine64
 )
 
-install_tools() {
-  local missing=()
-  find_postgres >/dev/null || missing+=(postgresql)
-  [[ -x /lib/systemd/systemd-journal-remote ]] || missing+=(systemd-journal-remote)
-  infocmp putty >/dev/null 2>&1 || missing+=(ncurses-term)
-  [[ -x /usr/lib/wine/wine64 ]] || missing+=(wine64)
-  install_programs "${!tools[@]}" && install_packages "${missing[@]}"
+# The tools that each stage uses.
+declare -A tools_by_stage=(
+  [browser]='chromium chromium-headless-shell'
+  [terminal]='tmux script zsh fish groff /usr/share/terminfo/p/putty'
+  [postgres]='postgres pgbouncer nginx snmpd pgrep openssl'
+  [servers]='apache2 busybox chromium chromium-headless-shell chronyd curl dbus-daemon dovecot etcd exim4 faketime haproxy ip logrotate
+    mariadbd nginx ngircd node openssl pgrep podman prometheus-node-exporter promtool python3 rabbitmq-server redis-server runc screen
+    snmpd snmpsimd snmpwalk sqlite3 ssh ssh-keygen sshd systemd-nspawn tmux unshare xz /lib/systemd/systemd-journal-remote'
+  [packages]='curl dbus-daemon ip nginx openssl pgrep script systemd-nspawn unshare xz'
+  [windows]='curl msibuild pgrep python3 tmux wixl xz zip /usr/lib/wine/wine64'
+  [faults]='python3'
+  [failover]='postgres python3'
+)
+
+is_installed() {
+  case $1 in
+    postgres) find_postgres >/dev/null ;;
+    /*) [[ -e $1 ]] ;;
+    *) PATH=$PATH:/usr/sbin command -v "$1" >/dev/null ;;
+  esac
 }
 
-# install_programs PROGRAM…: installs the packages of the programs that are missing.
-install_programs() {
-  local program missing=()
-  for program; do PATH=$PATH:/usr/sbin command -v "$program" >/dev/null || missing+=("${tools[$program]}"); done
+# install_tools [STAGE…]: installs the missing tools of the stages, or of all stages.
+install_tools() {
+  local stage tool missing=()
+  (($#)) || set -- "${!tools_by_stage[@]}"
+  for stage; do
+    for tool in ${tools_by_stage[$stage]}; do is_installed "$tool" || missing+=("${tools[$tool]}"); done
+  done
   install_packages "${missing[@]}"
 }
 
@@ -52,11 +70,11 @@ install_oidc_provider() {
 
 # Prints a PATH that has every program except for the optional ones, as on a fresh machine.
 create_plain_path() {
-  local directory directories
+  local directory directories tool
   mkdir "$scratch/plain"
   IFS=: read -ra directories <<<"$PATH"
   for directory in "${directories[@]}"; do ln -s "$directory"/* "$scratch/plain/" 2>/dev/null || true; done
-  (cd "$scratch/plain" && rm -f "${!tools[@]}")
+  for tool in "${!tools[@]}"; do rm -f "$scratch/plain/${tool##*/}"; done
   echo "$scratch/plain"
 }
 
@@ -81,7 +99,7 @@ run_postgres() {
 
 start_postgres() {
   local directory=$scratch/postgres
-  mkdir "$directory" && chmod 711 "$scratch"
+  mkdir "$directory"
   if [[ $(id -u) -eq 0 ]]; then chown postgres:postgres "$directory"; fi
   run_postgres initdb -U monitor -A trust -E UTF8 --no-sync &&
     run_postgres pg_ctl -l "$directory/log" -w \
@@ -90,17 +108,17 @@ start_postgres() {
 }
 
 start_mail_server() {
-  mkdir "$scratch/mail" && chmod 711 "$scratch"
+  mkdir "$scratch/mail"
   MONITOR_TEST_SMTP=$(.ci/mail-server start "$scratch/mail") && export MONITOR_TEST_SMTP
 }
 
 start_postfix_server() {
-  mkdir "$scratch/postfix" && chmod 711 "$scratch"
+  mkdir "$scratch/postfix"
   MONITOR_TEST_POSTFIX=$(.ci/postfix-server start "$scratch/postfix") && export MONITOR_TEST_POSTFIX
 }
 
 start_irc_server() {
-  mkdir "$scratch/irc" && chmod 711 "$scratch"
+  mkdir "$scratch/irc"
   MONITOR_TEST_IRC=$(.ci/irc-server start "$scratch/irc") && export MONITOR_TEST_IRC
 }
 

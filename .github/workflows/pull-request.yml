@@ -6,7 +6,12 @@ permissions:
   contents: read
 
 jobs:
-  quick:
+  check:
+    name: ${{ matrix.stage }}
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [style, lint, test, browser, terminal]
     runs-on: ubuntu-24.04
     container:
       image: debian:12
@@ -23,7 +28,8 @@ jobs:
         with:
           global-json-file: global.json
       - uses: mamba-org/setup-micromamba@v2
+        if: matrix.stage == 'lint'
         with:
           init-shell: none
-      - name: Lint, build and test
-        run: git config --global --add safe.directory "$PWD" && .ci/run quick
+      - name: Run the stage
+        run: git config --global --add safe.directory "$PWD" && .ci/run ${{ matrix.stage }}

@@ -7,8 +7,8 @@ using Xunit.Sdk;
 namespace ClusterMonitor.TestKit;
 
 /// <summary>
-/// Marks a test that has external requirements. These tests are part of the extended suite. If a requirement is missing, the test is
-/// skipped and the reason is appended to its display name.
+/// Marks a test that has external requirements. These tests are part of the extended suite, and their requirements determine their
+/// stage in <c>.ci/run</c>. If a requirement is missing, the test is skipped and the reason is appended to its display name.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 [TraitDiscoverer(ExtendedSuiteDiscoverer.TypeName, ExtendedSuiteDiscoverer.AssemblyName)]

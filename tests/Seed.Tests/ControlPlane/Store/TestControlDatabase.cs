@@ -1,5 +1,7 @@
 using ClusterMonitor.Seed.ControlPlane.Store;
 using ClusterMonitor.Seed.Storage;
+using Xunit.Abstractions;
+using Xunit.Sdk;
 
 namespace ClusterMonitor.Seed.Tests.ControlPlane.Store;
 
@@ -10,12 +12,19 @@ public enum DatabaseKind
 }
 
 /// <summary>Runs a theory on SQLite, and on PostgreSQL if a test server is configured.</summary>
-public sealed class AllDatabasesAttribute : Xunit.Sdk.DataAttribute
+[TraitDiscoverer($"ClusterMonitor.Seed.Tests.ControlPlane.Store.{nameof(PostgresStageDiscoverer)}", "Seed.Tests")]
+public sealed class AllDatabasesAttribute : DataAttribute, ITraitAttribute
 {
     public override IEnumerable<object[]> GetData(System.Reflection.MethodInfo testMethod) =>
         Environment.GetEnvironmentVariable(PostgresSchema.EnvironmentVariableName) is null
             ? [[DatabaseKind.Sqlite]]
             : [[DatabaseKind.Sqlite], [DatabaseKind.Postgres]];
+}
+
+/// <summary>Adds a test to the <c>postgres</c> stage of <c>.ci/run</c> without removing it from the default suite.</summary>
+public sealed class PostgresStageDiscoverer : ITraitDiscoverer
+{
+    public IEnumerable<KeyValuePair<string, string>> GetTraits(IAttributeInfo traitAttribute) => [new("Stage", "postgres")];
 }
 
 /// <summary>A temporary control database. Each store that is opened on it stands for a separate process.</summary>
