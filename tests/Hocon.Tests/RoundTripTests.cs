@@ -23,12 +23,14 @@ public sealed class RoundTripTests
     [Fact]
     public void Rendered_object_parses_to_the_same_tree() =>
         Prop.ForAll(GenerateObjects(4).ToArbitrary(), tree =>
-            TestHocon.Parse(tree.ToHocon()).ToCompactString() == tree.ToCompactString()).QuickCheckThrowOnFailure();
+            TestHocon.Parse(tree.ToHocon()).ToCompactString() == tree.ToCompactString())
+            .Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1));
 
     [Fact]
     public void Rendered_path_parses_to_the_same_keys() =>
         Prop.ForAll(Strings.NonEmptyListOf().ToArbitrary(), keys =>
-            keys.Count > 100 || HoconPath.Parse(HoconPath.Render(keys)).SequenceEqual(keys)).QuickCheckThrowOnFailure();
+            keys.Count > 100 || HoconPath.Parse(HoconPath.Render(keys)).SequenceEqual(keys))
+            .Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1));
 
     [Fact]
     public void Merge_preserves_primary_values_and_adds_fallback_keys() =>
@@ -40,7 +42,7 @@ public sealed class RoundTripTests
                 && fallback.Fields.All(f => merged.TryGet(f.Key, out _))
                 && primary.Over(HoconObject.Empty).ToCompactString() == primary.ToCompactString()
                 && HoconObject.Empty.Over(primary).ToCompactString() == primary.ToCompactString();
-        }).QuickCheckThrowOnFailure();
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1));
 
     private static IEnumerable<(string[] Path, HoconValue Value)> EnumerateLeaves(HoconValue value, string[] path) => value is HoconObject o
         ? o.Fields.SelectMany(f => EnumerateLeaves(f.Value, [.. path, f.Key]))

@@ -28,7 +28,7 @@ public sealed class HistorySeriesTests
 
             return points.SequenceEqual(Enumerable.Range(0, combined.TimeMs.Count)
                 .Select(i => (combined.TimeMs[i], combined.MinOf(i), combined.Avg[i], combined.MaxOf(i))));
-        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(500));
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(500));
 
     [Fact]
     public void Min_and_max_are_omitted_for_single_value_points()

@@ -26,7 +26,7 @@ public sealed class RawHourTests
             }
 
             return expected.Equals(RawHour.ParsePart(hour.ToByteArray(), from, to));
-        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(500));
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(500));
 
     [Fact]
     public void ParsePart_rejects_corrupted_input_or_returns_a_bounded_result() =>
@@ -49,7 +49,7 @@ public sealed class RawHourTests
             {
                 return true;
             }
-        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(2000));
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(2000));
 
     [Fact]
     public void Index_locates_the_chunks_in_a_time_range_without_changing_the_runs() =>
@@ -77,7 +77,7 @@ public sealed class RawHourTests
             Assert.Null(RawHour.Locate(new RawHour { Runs = { run, run } }.ToIndexedRow(), from, to));
             row[random.Next(200)] = (byte)random.Next(256);
             return RawHour.Locate(row.AsSpan(0, 200), from, to) is null or { Offset: >= 0, Length: >= 0 };
-        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(500));
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(500));
 
     private static RawHour CreateRandomHour(Random random)
     {

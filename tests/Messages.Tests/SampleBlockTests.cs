@@ -17,7 +17,7 @@ public sealed class SampleBlockTests(ITestOutputHelper output)
         Prop.ForAll(
             GenerateBlocks().ToArbitrary(),
             block => AssertSamplesEqual(block.Samples, SampleBlock.Open(Encode(isDense, block.Schema, block.Samples)).ReadSamples()))
-            .Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(iterations));
+            .Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(iterations));
 
     [Theory]
     [InlineData(false, 200)]
@@ -34,7 +34,7 @@ public sealed class SampleBlockTests(ITestOutputHelper output)
             }
 
             Assert.Equal(block.Schema.Hash, reader.SchemaHash);
-        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(iterations));
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(iterations));
 
     [Theory]
     [InlineData(10)]

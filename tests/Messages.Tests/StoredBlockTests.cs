@@ -14,7 +14,7 @@ public sealed class StoredBlockTests
             var (expected, actual) = (StoredBlock.Of(stored), StoredBlock.Parse(stored.ToByteArray()));
             return expected.Block.Span.SequenceEqual(actual.Block.Span)
                 && expected with { Block = default } == actual with { Block = default };
-        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(500));
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(500));
 
     [Fact]
     public void Parse_rejects_an_event_without_a_block() =>
@@ -40,7 +40,7 @@ public sealed class StoredBlockTests
             {
                 return true;
             }
-        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(2000));
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(2000));
 
     private static BlockStored CreateRandomEvent(Random random)
     {

@@ -202,7 +202,7 @@ public sealed class OutboxTests
             }
 
             Assert.Equal(Enumerable.Range(1, (int)second).Select(s => s * 1000L), seed.Times);
-        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(300));
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(300));
     }
 
     [Fact]
@@ -234,7 +234,7 @@ public sealed class OutboxTests
             // A dropped block may already have been committed if its acknowledgment was lost.
             var counters = outbox.Counters;
             Assert.InRange(seed.Times.Count, second - counters.DownsampledSamples - counters.DroppedSamples, second);
-        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(300));
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(300));
     }
 
     private static void ApplyStep(Step step, Outbox outbox, FakeSeed seed, ref long second)

@@ -39,7 +39,7 @@ public sealed class AgentCheckRunnerTests : IDisposable
             }
 
             Assert.InRange(dueCount, (now - c.start) / c.interval, ((now - c.start) / c.interval) + 1);
-        }).Check(FsCheck.Config.QuickThrowOnFailure);
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1));
     }
 
     [Fact]

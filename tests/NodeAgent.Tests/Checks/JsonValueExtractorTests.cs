@@ -47,7 +47,7 @@ public sealed class JsonValueExtractorTests
                 var expected = current switch { null => null, JsonObject => "{…}", JsonArray => "[…]", _ => current.ToString() };
                 Assert.Equal(expected, Find(root.ToJsonString(), string.Join('.', path), random.Next(1, 20)));
             }
-        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(1000));
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(1000));
 
     [Theory]
     [InlineData("<html>")]

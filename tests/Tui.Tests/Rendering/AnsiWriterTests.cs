@@ -9,7 +9,7 @@ public sealed class AnsiWriterTests
 {
     [Fact]
     public void The_terminal_matches_the_screen_after_any_sequence_of_frames() =>
-        Check.One(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(300), Prop.ForAll(
+        Check.One(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(300), Prop.ForAll(
             ArbMap.Default.ArbFor<int>(), seed => ReplayRandomFrames(seed)));
 
     [FactRequires("tmux")]

@@ -17,7 +17,7 @@ public sealed class ScreenTests
     [Fact]
     public void Control_characters_in_text_never_reach_the_terminal() =>
         Check.One(
-            FsCheck.Config.QuickThrowOnFailure.WithMaxTest(1000),
+            FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(1000),
             Prop.ForAll(ArbMap.Default.ArbFor<string>(), ArbMap.Default.ArbFor<int>(), (text, seed) =>
             {
                 var random = new Random(seed);

@@ -61,7 +61,7 @@ public sealed class AlertPropertyTests
 
             scenario.Advance(120);
             AssertInvariants(scenario, mutedUntil, elapsedMs + 120_000);
-        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(300));
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(300));
     }
 
     private static void AssertInvariants(AlertScenario scenario, Dictionary<string, long> mutedUntil, long elapsedMs)

@@ -299,5 +299,5 @@ public sealed class ChecksEngineTests
             return scenario.State == AvailabilityUp
                 && !scenario.Events.OfType<StateChanged>().Any(c => c.To == AvailabilityDown)
                 && replayed.ToSnapshot(scenario.Now).Equals(scenario.ChecksState.ToSnapshot(scenario.Now));
-        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(100));
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(100));
 }

@@ -42,7 +42,8 @@ public sealed class NodeStateMachinePropertyTests
     }
 
     private static void AssertProperty(Func<(NodeInput Input, int WaitMs)[], bool> property) =>
-        Prop.ForAll(EventGenerator.ArrayOf(60).ToArbitrary(), property).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(300));
+        Prop.ForAll(EventGenerator.ArrayOf(60).ToArbitrary(), property)
+            .Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(300));
 
     [Fact]
     public void Transitions_form_an_unbroken_chain_that_ends_in_the_current_state() => AssertProperty(events =>

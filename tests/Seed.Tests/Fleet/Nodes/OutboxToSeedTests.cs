@@ -26,7 +26,7 @@ public sealed class OutboxToSeedTests
             link.Run(steps);
             link.Drain();
             Assert.Equal(Enumerable.Range(1, link.SampleCount).Select(n => (long)n), link.Stored.SelectMany(GetValues));
-        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(200));
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(200));
 
     [Fact]
     public void Counts_every_sample_that_a_full_outbox_drops() =>
@@ -42,7 +42,7 @@ public sealed class OutboxToSeedTests
 
             // A block counted as shed may still have been stored if its acknowledgment was lost.
             Assert.InRange(times.Count, link.SampleCount - counters.DownsampledSamples - counters.DroppedSamples, link.SampleCount);
-        }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(200));
+        }).Check(FsCheck.Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(200));
 
     [Fact]
     public void Accepts_a_downsampled_block_whose_start_is_the_first_second_of_its_interval()
