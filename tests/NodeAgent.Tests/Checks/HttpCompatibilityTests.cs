@@ -98,21 +98,25 @@ public sealed class HttpCompatibilityTests
     }
 
     [Theory]
-    [InlineData("audio/mpeg", "", true)]
-    [InlineData("text/html", "hello", true)]
-    [InlineData("text/html", "", false)]
-    [InlineData("text/event-stream", "other", false)]
-    public async Task Streaming_response_passes_once_all_expectations_are_met(string contentType, string text, bool shouldPass)
+    [InlineData("audio/mpeg", "")]
+    [InlineData("text/html", "hello")]
+    public async Task Streaming_response_passes_once_all_expectations_are_met(string contentType, string text)
     {
         await using var server = LoopbackServer.StreamResponse(
             $"HTTP/1.1 200 OK\r\nContent-Type: {contentType}\r\n\r\nhello",
             (_, cancellationToken) => new TaskCompletionSource().Task.WaitAsync(cancellationToken));
-        var task = ProbeHelpers.CreateHttpTask(server.Url, e => e.Text = text);
-        task.TimeoutMs = shouldPass ? 60_000 : 300;
-        await (shouldPass
-            ? ProbeHelpers.ProbeAsync(task).AssertPassedAsync()
-            : ProbeHelpers.ProbeAsync(task).AssertFailedAsync("reading the response body timed out after 0.3s"));
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = text).AssertPassedAsync();
     }
+
+    [Theory]
+    [InlineData("text/html", "")]
+    [InlineData("text/event-stream", "other")]
+    public async Task Streaming_response_times_out_if_more_of_it_is_needed(string contentType, string text) =>
+        await ProbeHelpers.ProbeEndlessBodyAsync(
+                $"HTTP/1.1 200 OK\r\nContent-Type: {contentType}\r\n\r\nhello",
+                text,
+                (_, cancellationToken) => new TaskCompletionSource().Task.WaitAsync(cancellationToken))
+            .AssertFailedAsync("reading the response body timed out after 60s");
 
     [Theory]
     [InlineData("HTTP/1.1 200 OK\nContent-Length: 5\n\nhello")]

@@ -135,7 +135,7 @@ public sealed class HttpProberTests
     [Fact]
     public async Task Slow_body_is_limited_by_the_check_timeout()
     {
-        await using var server = LoopbackServer.StreamResponse("HTTP/1.1 200 OK\r\n\r\n", async (stream, cancellationToken) =>
+        var probe = ProbeHelpers.ProbeEndlessBodyAsync("HTTP/1.1 200 OK\r\n\r\n", "hello", async (stream, cancellationToken) =>
         {
             while (true)
             {
@@ -143,10 +143,8 @@ public sealed class HttpProberTests
                 await Task.Delay(20, cancellationToken);
             }
         });
-        var task = ProbeHelpers.CreateHttpTask(server.Url, e => e.Text = "hello");
-        task.TimeoutMs = 300;
-        var result = await ProbeHelpers.ProbeAsync(task).AssertFailedAsync("reading the response body timed out after 0.3s");
-        Assert.InRange(result.Phases.TotalUs, 1, 5_000_000);
+        var result = await probe.AssertFailedAsync("reading the response body timed out after 60s");
+        Assert.InRange(result.Phases.TotalUs, 1, 30_000_000);
     }
 
     [Fact]

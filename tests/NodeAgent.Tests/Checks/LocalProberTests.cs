@@ -48,9 +48,15 @@ public sealed class LocalProberTests
     {
         var directory = Directory.CreateTempSubdirectory();
         var pidFile = Path.Combine(directory.FullName, "pid");
-        var task = ProbeHelpers.CreateTask(CheckKind.Command, "own", t => t.TimeoutMs = 1000);
-        await ProbeHelpers.ProbeAsync(task, AllowCommand($"(sleep 1000 & echo $! > {pidFile}); sleep 1000"))
-            .AssertFailedAsync("command timed out after 1s");
+        var task = ProbeHelpers.CreateTask(CheckKind.Command, "own");
+        var timeout = new DeferredTimeout(task);
+        var permissions = AllowCommand($"(sleep 1000 & echo $! > {pidFile}.new); mv {pidFile}.new {pidFile}; sleep 1000");
+        var probe = ProbeHelpers.CreateProber(timeout, allowed: permissions).ProbeAsync(task);
+        Assert.True(SpinWait.SpinUntil(() => File.Exists(pidFile), TimeSpan.FromSeconds(20)));
+
+        timeout.ExpireAfter(TimeSpan.Zero);
+
+        await probe.AssertFailedAsync("command timed out after 60s");
         var childCmdlinePath = $"/proc/{File.ReadAllText(pidFile).Trim()}/cmdline";
         Assert.True(SpinWait.SpinUntil(
             () => !File.Exists(childCmdlinePath) || File.ReadAllText(childCmdlinePath).Length == 0, TimeSpan.FromSeconds(20)));

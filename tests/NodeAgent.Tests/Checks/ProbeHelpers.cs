@@ -34,8 +34,8 @@ internal static class ProbeHelpers
         CheckPermissions? permissions = null, Func<string, IPAddress[]>? resolver = null, params string[] caFiles) =>
         CreateProber(permissions ?? AllowAll, resolver ?? (_ => [IPAddress.Loopback]), ConnectToLoopbackAsync, caFiles);
 
-    public static ProbeDispatcher CreateProber(TimeProvider time, string rdapBootstrapUrl = "") => new(
-        AllowAll,
+    public static ProbeDispatcher CreateProber(TimeProvider time, string rdapBootstrapUrl = "", CheckPermissions? allowed = null) => new(
+        allowed ?? AllowAll,
         new SystemHostResolver(_ => [IPAddress.Loopback]),
         new TrustedRootStore(),
         new LinuxMachine("", time),
@@ -52,6 +52,37 @@ internal static class ProbeHelpers
 
     public static Task<CheckResult> ProbeHttpAsync(string url, Action<HttpOptions>? configure = null) =>
         ProbeAsync(CreateHttpTask(url, configure));
+
+    /// <summary>Runs a check that times out while it reads a body that never ends.</summary>
+    /// <param name="prefix">The status line, the headers and the start of the body.</param>
+    /// <param name="writeRemainder">Runs once the check is reading the body.</param>
+    public static async Task<CheckResult> ProbeEndlessBodyAsync(
+        string prefix, string expectedText, Func<Stream, CancellationToken, Task> writeRemainder)
+    {
+        var readingBody = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var server = LoopbackServer.StreamResponse(prefix, async (stream, cancellationToken) =>
+        {
+            // The padding exceeds the socket buffers, so it can be written only while the check reads it.
+            var padding = Encoding.ASCII.GetBytes(new string('.', 64 * 1024));
+            ((NetworkStream)stream).Socket.SendBufferSize = padding.Length;
+            for (var written = 0; written < HttpBodyValidator.MaxBodyBytes / 2; written += padding.Length)
+            {
+                await stream.WriteAsync(padding, cancellationToken);
+            }
+
+            readingBody.SetResult();
+            await writeRemainder(stream, cancellationToken);
+        });
+        var task = CreateHttpTask(server.Url, http => http.Text = expectedText);
+        var timeout = new DeferredTimeout(task);
+        var probe = CreateProber(timeout).ProbeAsync(task);
+        if (await Task.WhenAny(readingBody.Task, probe) == readingBody.Task)
+        {
+            timeout.ExpireAfter(TimeSpan.FromMilliseconds(300));
+        }
+
+        return await probe.WaitAsync(TimeSpan.FromSeconds(30));
+    }
 
     public static Task<CheckResult> AssertPassedAsync(this Task<CheckResult> probe, string reason = "") =>
         probe.AssertOutcomeAsync(CheckOutcome.Passed, reason);

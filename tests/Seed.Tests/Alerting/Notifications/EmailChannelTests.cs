@@ -124,15 +124,15 @@ public sealed class EmailChannelTests
             await t.SendAsync("250-x\r\n250 STARTTLS\r\n");
             _receivedCommands.Enqueue(await t.ReceiveAsync());
             await t.SendAsync("220 go\r\n250 AUTH PLAIN\r\n235 welcome\r\n");
-            _receivedCommands.Enqueue(await t.ReceiveAsync());
+            _receivedCommands.Enqueue(await t.ReceiveAsync(length: 1));
         });
 
         var delivery = await NotificationTestData.TrySendAsync(
-            FormatConfig($"127.0.0.1:{server.Port}", "\"ops@x.y\"") + ", timeout = 2s", CreateDependencies());
+            FormatConfig($"127.0.0.1:{server.Port}", "\"ops@x.y\""), CreateDependencies());
 
+        // A TLS handshake record starts with the byte 22 (RFC 8446, section 5.1).
         Assert.Equal(DeliveryOutcome.Retry, delivery.Outcome);
-        Assert.Equal("STARTTLS", _receivedCommands.First());
-        Assert.DoesNotContain(_receivedCommands, line => line.Contains("AUTH", StringComparison.Ordinal));
+        Assert.Equal(["STARTTLS", "\u0016"], _receivedCommands);
     }
 
     [Theory]
