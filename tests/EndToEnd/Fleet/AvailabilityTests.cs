@@ -28,7 +28,10 @@ public sealed class AvailabilityTests
 
         fleet.StartAgent("b");
         await fleet.WaitForStateAsync("b", "up");
-        Assert.Equal(["down", "up"], (await fleet.GetStateHistoryAsync("b")).TakeLast(2));
+
+        // An agent that is short of CPU time is joining or suspect until its first sample. NodeStateMachineTests covers these timeouts.
+        var statesSinceDown = (await fleet.GetStateHistoryAsync("b")).SkipWhile(state => state != "down");
+        Assert.Equal(["down", "up"], statesSinceDown.Where(state => state is not ("joining" or "suspect")).Take(2));
         Assert.DoesNotContain("down", await fleet.GetStateHistoryAsync("a"));
     }
 
