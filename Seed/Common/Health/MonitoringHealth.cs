@@ -37,6 +37,9 @@ internal sealed class MonitoringHealth(Func<TimeSpan> getHangTimeout)
     /// <summary>The time that a seed must work after repeated failures before it tells an external monitor that it is healthy.</summary>
     private static readonly TimeSpan ProbationPeriod = TimeSpan.FromSeconds(30);
 
+    /// <summary>Shorter than the time for which a request is held, so that it is answered instead of refused.</summary>
+    private static readonly TimeSpan PartialStateDelay = TimeSpan.FromSeconds(3);
+
     private static readonly string[] PersistentActors = [SeedPaths.Membership, SeedPaths.Alerts, SeedPaths.Checks];
 
     private readonly Lock _lock = new();
@@ -45,6 +48,7 @@ internal sealed class MonitoringHealth(Func<TimeSpan> getHangTimeout)
     private readonly TaskCompletionSource<string> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TimeSpan _now;
     private TimeSpan _lastLoaded;
+    private TimeSpan _nodesLoaded;
     private TimeSpan _lastFailure;
     private bool _isOnProbation;
     private Exception? _lastCrash;
@@ -64,6 +68,13 @@ internal sealed class MonitoringHealth(Func<TimeSpan> getHangTimeout)
 
     public bool CanAnswerRequests =>
         Read(() => IsRunning && !_loading.Contains(SeedPaths.Membership) && !_loading.Contains(SeedPaths.Alerts));
+
+    /// <summary>
+    /// Gets a value indicating whether a seed that is starting can answer. Once the nodes are loaded, it waits only briefly for the alerts
+    /// and checks, so that one unreadable journal does not hide the rest.
+    /// </summary>
+    public bool CanAnswerAtStartup => Read(() =>
+        IsRunning && !_loading.Contains(SeedPaths.Membership) && (_loading.Count == 0 || _now - _nodesLoaded >= PartialStateDelay));
 
     /// <summary>Gets the longest time for which any actor or activity has made no progress.</summary>
     public TimeSpan StallDuration => Read(() => _now - _lastProgress.Values.DefaultIfEmpty(_now).Min());
@@ -132,6 +143,10 @@ internal sealed class MonitoringHealth(Func<TimeSpan> getHangTimeout)
         lock (_lock)
         {
             _loading.Remove(actorName);
+            if (actorName == SeedPaths.Membership)
+            {
+                _nodesLoaded = _now;
+            }
         }
     }
 

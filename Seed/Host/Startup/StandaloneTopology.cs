@@ -155,8 +155,7 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
             return Done.Instance;
         });
 
-        // At startup, clients get what has been loaded, so that one unreadable journal does not hide the rest.
-        Func<bool> isOpen = () => Health.HasCrashed ? Health.CanAnswerRequests : Health.IsRunning;
+        Func<bool> isOpen = () => Health.HasCrashed ? Health.CanAnswerRequests : Health.CanAnswerAtStartup;
         var router = SelectSupervised(system, SeedPaths.Router);
         return system.ActorOf(Props.Create(() => new RequestGate(router, Health, isOpen)), SeedPaths.Router);
     }

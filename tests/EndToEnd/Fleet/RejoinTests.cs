@@ -40,7 +40,7 @@ public sealed class RejoinTests
         }
         while (result.ExitCode != 0 && startupTime > TimeSpan.FromSeconds(4));
 
-        Assert.True(result.ExitCode == 0, result.Error);
+        Assert.Contains("\"name\":\"seed\"", result.GetOutputOrThrow(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -22,6 +22,32 @@ public sealed class MonitoringHealthTests
         Assert.True(_health.IsAlive);
     }
 
+    [Fact]
+    public void A_starting_seed_answers_when_all_state_is_loaded()
+    {
+        _health.RecordStart(Actors);
+        _health.RecordLoaded(SeedPaths.Checks);
+        _health.RecordLoaded(SeedPaths.Alerts);
+        Run(seconds: 60);
+        Assert.False(_health.CanAnswerAtStartup);
+
+        _health.RecordLoaded(SeedPaths.Membership);
+        Assert.True(_health.CanAnswerAtStartup);
+    }
+
+    [Fact]
+    public void A_starting_seed_shows_its_nodes_if_the_alerts_do_not_load()
+    {
+        _health.RecordStart(Actors);
+        Run(seconds: 60);
+        _health.RecordLoaded(SeedPaths.Membership);
+        Run(seconds: 2);
+        Assert.False(_health.CanAnswerAtStartup);
+
+        Run(seconds: 1);
+        Assert.True(_health.CanAnswerAtStartup);
+    }
+
     [Theory]
     [InlineData(SeedPaths.Notifications, 60)]
     [InlineData(MonitoringHealth.RuleEvaluation, 300)]
