@@ -86,6 +86,9 @@ internal sealed record RepublishState;
 /// <summary>Follows the last <see cref="NodeStatusChanged"/> that membership sends for a <see cref="RepublishState"/>.</summary>
 internal sealed record NodesRepublished;
 
+/// <summary>Follows the last check status that the checks actor sends for a <see cref="RepublishState"/>.</summary>
+internal sealed record ChecksRepublished;
+
 /// <summary>Reports a rejected peer so that the rejection is recorded in the event history.</summary>
 /// <param name="Name">The peer's name, if known.</param>
 /// <param name="Peer">The peer's role and address.</param>

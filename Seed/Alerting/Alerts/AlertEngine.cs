@@ -336,11 +336,9 @@ internal sealed class AlertEngine
     /// <summary>Forces the next <see cref="Tick"/> call to return true.</summary>
     public void MarkChanged() => _hasChanges = true;
 
-    /// <summary>Advances time-based state. Returns true if <see cref="PlanNotifications"/> needs to be called.</summary>
-    public bool Tick(ClockReading now)
+    /// <summary>Moves open alerts and mutes to the current names of their nodes.</summary>
+    public void ApplyRenames(ClockReading now)
     {
-        Evaluator.Tick(now);
-        ApplyResults(now);
         if (_appliedRenames != Evaluator.Rules.NodeNames.History)
         {
             _appliedRenames = Evaluator.Rules.NodeNames.History;
@@ -349,6 +347,14 @@ internal sealed class AlertEngine
         }
 
         _hasChanges |= AlertRenamer.Apply(State, Evaluator, Lifecycle, now);
+    }
+
+    /// <summary>Advances time-based state. Returns true if <see cref="PlanNotifications"/> needs to be called.</summary>
+    public bool Tick(ClockReading now)
+    {
+        Evaluator.Tick(now);
+        ApplyResults(now);
+        ApplyRenames(now);
         if (_appliedRevision != Evaluator.Revision)
         {
             _appliedRevision = Evaluator.Revision;

@@ -55,14 +55,20 @@ internal sealed class AlertLeader
         _history.Reset(Now);
     }
 
-    /// <summary>Requests the current node and check states, and sends the notifications that have not been delivered.</summary>
+    /// <summary>Requests the current node and check states, and queues the notifications that have not been delivered.</summary>
     public void Start()
     {
         _engine.MarkMetricAlertsUnknown(Now);
-        _publisher.Refresh(); // Do not wait for the first tick.
         _dependencies.Membership.Tell(new RepublishState(), _owner);
         _dependencies.Checks.Tell(new RepublishState(), _owner);
         _notifications.Start();
+    }
+
+    /// <summary>Publishes the alerts with the current names and maintenance windows, without waiting for the first tick.</summary>
+    public void CompleteStart()
+    {
+        _engine.ApplyRenames(Now);
+        _publisher.Refresh();
     }
 
     /// <summary>

@@ -29,6 +29,11 @@ internal sealed record AlertSettings(ulong SeedIncarnation)
     /// <summary>How long a notification or command response waits for the journal, and then for the data directory.</summary>
     public TimeSpan CommitTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>
+    /// How long a new leader waits for the state of the nodes and checks. An unreadable journal of either must not prevent alerting.
+    /// </summary>
+    public TimeSpan RepublishTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
     /// <summary>The persistence limits, sized for bursts of 10,000 alerts.</summary>
     public PersistenceOptions Persistence { get; init; } = new() { EventsPerSnapshot = 2_000 };
 }

@@ -55,6 +55,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         Tick,
         Refresh,
         MigrationTimeout,
+        RepublishTimeout,
     }
 
     protected override void PostStop()
@@ -92,6 +93,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             Receive<LegacyNotificationsLoaded>(notifications => MigrateLegacyNotifications(notifications, legacyJournal));
             Receive<LegacyNotificationsDeleted>(_ => CompleteStartup());
             Receive<TimerKind>(_ => CompleteStartup());
+            Receive<IMessage>(_ => Stash.Stash(), IsClientRequest);
             ReceiveAny(HandleWhileLoading);
         });
     }
@@ -109,6 +111,10 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
             _peers.Replicate(events);
         }
     }
+
+    private static bool IsClientRequest(IMessage message) =>
+        message is AlertsPull or AlertsQuery or MaintenanceQuery or ReceiverStatusQuery or RuleStatusQuery or AckAlert or SetMute
+            or EndMute;
 
     /// <summary>Rejects or stashes messages until the alert state has been recovered.</summary>
     private void HandleWhileLoading(object message)
@@ -158,7 +164,6 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         RestoreUnwrittenStates();
         _hasStarted = true;
         SwitchToCurrentRole();
-        Stash.UnstashAll();
     }
 
     /// <summary>Adds what earlier processes could not write to the journal, before any of their notifications can be repeated.</summary>
@@ -185,20 +190,22 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         _isEvaluating = !_peers.IsFollower;
         ReportProgress();
         _leader.Reset();
-        Become(_peers.IsFollower ? FollowerBehavior : LeaderBehavior);
+        Become(_peers.IsFollower ? FollowerBehavior : StartingLeaderBehavior);
         _rules.UpdateDeadMansSwitch(_isEvaluating);
         ReloadRules();
         _publisher.SendToFleet();
         Timers.StartPeriodicTimer(TimerKind.Refresh, TimerKind.Refresh, _settings.RefreshInterval);
+        Timers.Cancel(TimerKind.Tick);
+        Stash.UnstashAll();
         if (_peers.IsFollower)
         {
-            Timers.Cancel(TimerKind.Tick);
+            Timers.Cancel(TimerKind.RepublishTimeout);
             _publisher.Refresh();
             return;
         }
 
         _leader.Start();
-        Timers.StartPeriodicTimer(TimerKind.Tick, TimerKind.Tick, _settings.TickInterval);
+        Timers.StartSingleTimer(TimerKind.RepublishTimeout, TimerKind.RepublishTimeout, _settings.RepublishTimeout);
     }
 
     private void RegisterCommonHandlers()
@@ -324,6 +331,46 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
         {
             _publisher.Refresh();
         }
+    }
+
+    /// <summary>
+    /// Holds requests and notifications until the nodes and checks are known, because the alert state does not include their current
+    /// names and maintenance windows.
+    /// </summary>
+    private void StartingLeaderBehavior()
+    {
+        HashSet<string> awaited = [SeedPaths.Membership, SeedPaths.Checks];
+        Receive<NodesRepublished>(_ =>
+        {
+            _engine.MarkNodesLoaded();
+            RecordRepublished(SeedPaths.Membership);
+        });
+        Receive<ChecksRepublished>(_ => RecordRepublished(SeedPaths.Checks));
+        Receive<TimerKind>(timer => timer == TimerKind.RepublishTimeout, _ =>
+        {
+            _log.Warning("Evaluating alerts without the state of {Actors}, which is still loading", string.Join(" and ", awaited));
+            CompleteLeaderStart();
+        });
+        Receive<IMessage>(_ => Stash.Stash(), IsClientRequest);
+        LeaderBehavior();
+
+        void RecordRepublished(string actorName)
+        {
+            awaited.Remove(actorName);
+            if (awaited.Count == 0)
+            {
+                CompleteLeaderStart();
+            }
+        }
+    }
+
+    private void CompleteLeaderStart()
+    {
+        Timers.Cancel(TimerKind.RepublishTimeout);
+        _leader.CompleteStart();
+        Timers.StartPeriodicTimer(TimerKind.Tick, TimerKind.Tick, _settings.TickInterval);
+        Become(LeaderBehavior);
+        Stash.UnstashAll();
     }
 
     private void LeaderBehavior()

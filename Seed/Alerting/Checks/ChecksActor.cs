@@ -94,6 +94,10 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
         {
             _pushes?.Apply(elected);
         }
+        else if (message is RepublishState)
+        {
+            Stash.Stash();
+        }
         else if (IsQuery(message) || message is TestCheck or SetMaintenance or TestCheckDraft)
         {
             Sender.Tell(new QueryRefused
@@ -220,6 +224,7 @@ internal sealed partial class ChecksActor : WriteBehindActor<ChecksState>
             }
 
             PublishStatuses(_engine.Checks.Values);
+            _dependencies.Alerts.Tell(new ChecksRepublished(), Self);
         });
     }
 

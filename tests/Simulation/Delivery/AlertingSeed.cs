@@ -79,6 +79,8 @@ internal sealed class AlertingSeed(string name, SimulatedTime time, Random rando
             if (message is RepublishState)
             {
                 onStateRequested();
+                Tell(new NodesRepublished());
+                Tell(new ChecksRepublished());
             }
         });
         var dependencies = new AlertDependencies(membership, nobody, nobody, _sender, History: null, config, () => double.NaN, clock)

@@ -51,6 +51,11 @@ internal sealed class AlertsTestKit : AkkaTestKit
 
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>Gets whether requests for the state of nodes and checks are answered. If not, the test sends the responses.</summary>
+    public bool RepublishesState { get; init; } = true;
+
+    public TimeSpan RepublishTimeout { get; init; } = Timeout;
+
     /// <summary>Gets the probe that replaces the notification sender.</summary>
     public TestProbe NotificationProbe { get; }
 
@@ -151,8 +156,10 @@ internal sealed class AlertsTestKit : AkkaTestKit
                 "ops", new Receiver("ops", "fake", channel, Timeout)));
         }
 
+        var membership = RepublishesState ? Sys.ActorOf(Props.Create(() => new Republisher(new NodesRepublished()))) : nobody;
+        var checks = RepublishesState ? Sys.ActorOf(Props.Create(() => new Republisher(new ChecksRepublished()))) : nobody;
         var dependencies = new AlertDependencies(
-            nobody, nobody, fleet, notifications, null, File, () => 0.5, new ClockMonitor(TimeProvider.System))
+            membership, nobody, fleet, notifications, null, File, () => 0.5, new ClockMonitor(TimeProvider.System))
         {
             Reports = ReportProbe.Ref,
             WasJournalFailing = false,
@@ -162,7 +169,7 @@ internal sealed class AlertsTestKit : AkkaTestKit
             Actions = nobody,
             Changes = null,
             Unwritten = Unwritten,
-            Checks = nobody,
+            Checks = checks,
         };
         var settings = new AlertSettings(7)
         {
@@ -170,6 +177,7 @@ internal sealed class AlertsTestKit : AkkaTestKit
             TickInterval = TickInterval,
             RefreshInterval = TimeSpan.FromMilliseconds(100),
             CommitTimeout = WriteTimeout,
+            RepublishTimeout = RepublishTimeout,
             Persistence = new PersistenceOptions
             {
                 IsShared = SharesDatabase,
@@ -179,6 +187,16 @@ internal sealed class AlertsTestKit : AkkaTestKit
         };
         var pendingEvents = _pendingEvents;
         return Sys.ActorOf(Props.Create(() => new AlertsActor(settings, dependencies, pendingEvents)), "alerts");
+    }
+
+    /// <summary>Replaces an actor that has no nodes or checks to report.</summary>
+    private sealed class Republisher : ReceiveActor
+    {
+        public Republisher(object response)
+        {
+            Receive<RepublishState>(_ => Sender.Tell(response));
+            ReceiveAny(_ => { });
+        }
     }
 
     internal sealed class FakeRulesFile(string text) : IAlertingConfigSource
