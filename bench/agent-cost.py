@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """What an agent costs the machine that it watches, beside other builds of it and the agents of others, all in one run.
 
-usage: bench/agent-cost.py [--seconds 60] [--processes 0] [--large 0] [--programs 0] [--containers 0] [--beside PROGRAM]…
-                           [--baseline PROGRAM] [--no-publish | --built Release]
+usage: bench/agent-cost.py [--seconds 60] [--processes 0] [--large 0] [--programs 0] [--users 0] [--containers 0]
+                           [--beside PROGRAM]… [--baseline PROGRAM] [--no-publish | --built Release]
 
 --processes N   starts so many idle processes first
 --large N       starts N large processes whose memory changes every second, and five small ones that use more CPU time
 --programs N    keeps N programs running, each of which is replaced by one with a new name after 10 to 120 s
+--users N       runs those programs as N people; needs root
 --containers N  measures once more with so many idle containers of Podman; needs root. A second agent sees no control groups: the difference
                 between the two is the cost of the containers without that of their processes
 --beside        another build of NodeAgent, such as that of the commit before a change
@@ -43,14 +44,11 @@ parent = os.getpid()
 for number in itertools.count():
     if number >= int(sys.argv[1]): os.wait()
     if os.fork() == 0:
-        with open("/proc/self/comm", "w") as f: f.write(f"job-{number}")
-        memory = b"x" * int(2 ** random.uniform(20, 26))
-        for _ in range(random.randint(10, 120)):
-            end = time.process_time() + (0.03 if number % 20 == 0 else 0)
-            while time.process_time() < end: pass
-            time.sleep(1)
-            if os.getppid() != parent: break
-        os._exit(0)"""
+        if users := int(sys.argv[2]): os.setuid(52000 + number % users)
+        os.execvp("perl", [f"job-{number}", "-e", sys.argv[3], str(parent), str(int(2 ** random.uniform(20, 26))),
+                           str(random.randint(10, 120)), str(300_000 if number % 20 == 0 else 0)])"""
+JOB = """($parent, $bytes, $seconds, $steps) = @ARGV; $0 = (split /\\0/, `cat /proc/$$/cmdline`)[0]; $memory = "x"; $memory x= $bytes;
+while ($seconds-- && getppid == $parent) { $sum += $_ for 1 .. $steps; sleep 1 }"""
 
 
 def report_archive(c: Cluster, agents: dict[str, subprocess.Popen[bytes]]) -> None:
@@ -102,7 +100,7 @@ def main():
             for script in [BUSY] * 5 + [LARGE] * large:
                 c.start(sys.executable, "-c", script)
         if programs := option("--programs", 0):
-            c.start(sys.executable, "-c", PROGRAMS, str(programs))
+            c.start(sys.executable, "-c", PROGRAMS, str(programs), str(option("--users", 0)), JOB)
         c.seed("--no-agent")
         # With containers, each agent gets a private /run, in which it finds the API socket of the engine.
         run = os.path.join(c.dir, "run")

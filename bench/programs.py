@@ -1,15 +1,15 @@
 #!/usr/bin/env python3
 """Measure what the history of 100 programs that come and go costs in storage and in the seed's memory.
 
-usage: bench/programs.py [day] [month]
+usage: bench/programs.py day BASELINE | month
 
-day    stores a day of one node with 120 host series, with and without the series of programs. Without them, a node has the series of
-       release 0.6.0. The exit code is 1 if the archive grows by more than 10%
+day    stores a day of one node with 120 host series, without people and with 20, beside the same programs in the checkout BASELINE. The
+       exit code is 1 if the archive grows by more than 15% with people, or by more than 1% without
 month  stores 30 days with one sample per minute, and compares the seed's live heap in the last week with that in the first. The exit code
        is 1 if it grows by more than 2%
 
 Both run the production code in one process with a simulated clock, so other load on the machine does not affect the results. Requires a
-Release build of tests/Benchmarks. For CPU time, see the option --programs of agent-cost.py and seed-cost.py.
+Release build of tests/Benchmarks, also in BASELINE. For CPU time, see the option --programs of agent-cost.py and seed-cost.py.
 """
 
 import json
@@ -20,26 +20,30 @@ import sys
 
 from cluster import ROOT
 
-BENCHMARKS = os.path.join(ROOT, "tests", "Benchmarks", "bin", "Release", "net11.0", "Benchmarks")
-MAX_STORAGE_RATIO, MAX_HEAP_RATIO = 1.10, 1.02
+BENCHMARKS = os.path.join("tests", "Benchmarks", "bin", "Release", "net11.0", "Benchmarks")
+MAX_RATIO_WITHOUT_PEOPLE, MAX_RATIO_WITH_PEOPLE, MAX_HEAP_RATIO = 1.01, 1.15, 1.02
 
 
-def run(period: str) -> list[dict[str, int]]:
+def run(period: str, checkout: str = ROOT) -> list[dict[str, int]]:
     """Return the figures that the benchmark prints."""
-    output = subprocess.run([BENCHMARKS, "programs", period], check=True, stdout=subprocess.PIPE, text=True).stdout
+    command = [os.path.join(checkout, BENCHMARKS), "programs", period]
+    output = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
     return [json.loads(line) for line in output.splitlines() if line.startswith("{")]
 
 
-def measure_day() -> bool:
-    """Print the size of each part of the archive, and return whether the total is within the limit."""
-    before, after = run("day")
-    for figures in before, after:
+def measure_day(baseline: str) -> bool:
+    """Print the size of each part of the archive, and return whether the totals are within their limits."""
+    before = run("day", baseline)[-1]
+    without_people, with_people = run("day")
+    for figures in before, without_people, with_people:
         figures["archive_bytes"] = figures["raw_bytes"] + figures["rollup_bytes"] + figures["schema_bytes"]
         print(json.dumps(figures))
-    ratios = {name.replace("bytes", "ratio"): round(after[name] / before[name], 3) for name in after if name != "names"}
-    passed = ratios["archive_ratio"] <= MAX_STORAGE_RATIO
-    print(json.dumps({**ratios, "passed": passed}), flush=True)
-    return passed
+    results = []
+    for after, limit in (without_people, MAX_RATIO_WITHOUT_PEOPLE), (with_people, MAX_RATIO_WITH_PEOPLE):
+        ratios = {name.replace("bytes", "ratio"): round(after[name] / before[name], 3) for name in after if name != "names"}
+        results.append(ratios["archive_ratio"] <= limit)
+        print(json.dumps({**ratios, "limit": limit, "passed": results[-1]}), flush=True)
+    return all(results)
 
 
 def measure_month() -> bool:
@@ -55,6 +59,10 @@ def measure_month() -> bool:
 
 
 if __name__ == "__main__":
-    MEASUREMENTS = {"day": measure_day, "month": measure_month}
-    RESULTS = [MEASUREMENTS[name]() for name in sys.argv[1:] or MEASUREMENTS]
-    sys.exit(0 if all(RESULTS) else 1)
+    match sys.argv[1:]:
+        case ["day", checkout]:
+            sys.exit(0 if measure_day(checkout) else 1)
+        case ["month"]:
+            sys.exit(0 if measure_month() else 1)
+        case _:
+            sys.exit(__doc__)

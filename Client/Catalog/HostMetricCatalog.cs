@@ -35,12 +35,22 @@ internal static class HostMetricCatalog
         new("system.processes.created", "Processes and threads created", "{process}/s") { Label = "new processes" },
         new("system.processes.count", "Processes", "{process}"),
         new("process.watched.count", "Processes that match a process rule", "{process}", "command"),
-        new(ProgramMetrics.Cpu, "CPU usage of a program, where 100% is one core", "1", ProgramMetrics.Attribute)
+        new(ProgramMetrics.Cpu, "CPU usage of a program, where 100% is one core", "1", ProgramMetrics.Attribute, UserMetrics.Attribute)
         {
-            Label = "program {program} CPU",
+            Label = "program {program} [of {user}] CPU",
             Sentence = "the CPU usage of a program is {value}",
         },
-        new(ProgramMetrics.Memory, "Resident memory of a program", "By", ProgramMetrics.Attribute) { Label = "program {program} memory" },
+        new(ProgramMetrics.Memory, "Resident memory of a program", "By", ProgramMetrics.Attribute, UserMetrics.Attribute)
+        {
+            Label = "program {program} [of {user}] memory",
+        },
+        CreateFlag(ProgramMetrics.MemoryEstimated, "a program's memory is an estimate", ProgramMetrics.Attribute, UserMetrics.Attribute),
+        new(UserMetrics.Cpu, "CPU usage of a user, where 100% is one core", "1", UserMetrics.Attribute)
+        {
+            Label = "user {user} CPU",
+            Sentence = "the CPU usage of a user is {value}",
+        },
+        new(UserMetrics.Memory, "Resident memory of a user", "By", UserMetrics.Attribute) { Label = "user {user} memory" },
 
         // The label omits the pattern, which would match again if a receiver writes the notification to the monitored log.
         new(LogRuleMetrics.Matches, "Log lines that match a log rule within its window", "{line}", "pattern", "rule", "source", "window")

@@ -21,7 +21,7 @@ public static class ProgramMetrics
     public const long MemoryResolutionBytes = 100_000;
 
     /// <summary>The length at which process lists truncate a name, so that such a name still identifies its series.</summary>
-    private const int MaxNameLength = 60;
+    public const int MaxNameLength = 60;
 
     /// <summary>The characters that have a meaning in selectors and patterns.</summary>
     private static readonly SearchValues<char> ReservedCharacters = SearchValues.Create(",{}*?!\"'");

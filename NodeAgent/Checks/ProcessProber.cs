@@ -14,7 +14,7 @@ internal sealed class ProcessProber(IMachine machine) : IProber
 
         var count = machine.CountProcesses(target)
             ?? throw CheckException.Skipped(
-                $"cannot read the command line of a process that may match {target}; specify only the .exe file name");
+                $"cannot read the command line of a process that may match {target}; {machine.UnreadableProcessHint}");
         context.Result.Reason = count == 1 ? "1 process" : string.Create(CultureInfo.InvariantCulture, $"{count} processes");
         return count > 0 ? Task.CompletedTask : throw CheckException.Failed($"no running process matches {target}");
     }

@@ -74,10 +74,10 @@ internal static class SampleCommand
 
         var processes = current.Processes.Select(p => new[]
         {
-            string.Create(CultureInfo.InvariantCulture, $"process {p.Pid}"),
-            ProcessSample.FormatName(p.Name, "", p.Count),
+            p.Count > 1 ? "processes" : string.Create(CultureInfo.InvariantCulture, $"process {p.Pid}"),
+            ProcessSample.FormatName(p.Name, p.Script, p.Count),
             string.Create(CultureInfo.InvariantCulture, $"cpu {p.CpuPermyriad / 100.0:F2} %"),
-            string.Create(CultureInfo.InvariantCulture, $"resident {p.ResidentBytes / 1048576.0:F1} MiB"),
+            string.Create(CultureInfo.InvariantCulture, $"resident {(p.IsMemoryEstimated ? "~" : "")}{p.ResidentBytes / 1048576.0:F1} MiB"),
             string.Create(CultureInfo.InvariantCulture, $"threads {p.Threads}"),
         });
         OutputColumn[] processColumns = [Value("PID"), Value("NAME"), Value("CPU"), Value("MEM", 1), Value("THREADS", 2)];
@@ -92,10 +92,13 @@ internal static class SampleCommand
         var metrics = GetMetricColumns(current.Schema).Select(column => CreateMetricJson(descriptors[column], values[column]));
         var processes = current.Processes.Select(p => (JsonNode)new JsonObject
         {
-            ["pid"] = p.Pid,
+            ["pid"] = p.Count > 1 ? null : p.Pid,
             ["name"] = p.Name,
+            ["script"] = p.Script,
+            ["user"] = p.User,
             ["cpu"] = p.CpuPermyriad / 10_000.0,
             ["resident_bytes"] = p.ResidentBytes,
+            ["memory_estimated"] = p.IsMemoryEstimated,
             ["threads"] = p.Threads,
             ["count"] = p.Count,
         });

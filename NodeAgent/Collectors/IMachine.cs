@@ -16,6 +16,9 @@ internal interface IMachine
     {
     }
 
+    /// <summary>Gets the cause or the remedy if <see cref="CountProcesses"/> returns null.</summary>
+    string UnreadableProcessHint => "specify only the .exe file name";
+
     MachineInfo GetMachineInfo();
 
     /// <summary>Creates the host's collectors in column order.</summary>

@@ -6,21 +6,42 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 /// </summary>
 internal sealed class ProcessCommandLine
 {
-    private const int MaxScriptLength = 60;
-
     private readonly string _text;
     private readonly List<int> _nameOffsets = [];
-    private readonly bool _isWindows;
 
-    private ProcessCommandLine(string text, bool isWindows = false) => (_text, _isWindows) = (text, isWindows);
+    private ProcessCommandLine(string[] arguments, bool isWindows = false)
+    {
+        _text = string.Join(' ', arguments);
+        Arguments = arguments;
+        IsWindows = isWindows;
+    }
+
+    /// <summary>Gets the arguments, which can contain secrets. The first one is the executable or a custom process title.</summary>
+    public string[] Arguments { get; }
+
+    public bool IsWindows { get; }
+
+    public bool IsEmpty => _text.Length == 0;
+
+    /// <summary>Gets the interpreter that the process runs, or null.</summary>
+    public Interpreter? Interpreter { get; private set; }
 
     /// <summary>
-    /// Gets the file, module or class that an interpreter runs, without its directory. The value is empty for other programs and for
-    /// ambiguous command lines, because other arguments can contain secrets.
+    /// Gets the file, module or class that an interpreter runs. The value is empty for other programs and for ambiguous command lines,
+    /// because other arguments can contain secrets.
     /// </summary>
-    public string Script { get; private set; } = "";
+    public string ScriptPath { get; private set; } = "";
 
-    public string SanitizedScript => NameSanitizer.Sanitize(Script, MaxScriptLength);
+    /// <summary>Gets <see cref="ScriptPath"/> without its directory.</summary>
+    public string Script => GetFileName(ScriptPath);
+
+    /// <summary>Gets the arguments that follow the script.</summary>
+    public string[] ScriptArguments { get; private set; } = [];
+
+    /// <summary>Gets whether an interpreter runs code that is given as an argument.</summary>
+    public bool HasInlineCode { get; private set; }
+
+    public static string GetFileName(string path) => path[(path.LastIndexOf('/') + 1)..];
 
     /// <summary>
     /// Parses /proc/PID/cmdline, which contains NUL-terminated arguments or a custom process title. See proc_pid_cmdline(5).
@@ -28,8 +49,8 @@ internal sealed class ProcessCommandLine
     public static ProcessCommandLine Parse(ReadOnlySpan<byte> cmdline)
     {
         var arguments = Encoding.UTF8.GetString(cmdline.TrimEnd("\0 "u8)).Split('\0');
-        var line = new ProcessCommandLine(string.Join(' ', arguments));
-        if (line._text.Length > 0)
+        var line = new ProcessCommandLine(arguments);
+        if (!line.IsEmpty)
         {
             line.FindProgram(arguments[0]);
             line.FindScript(arguments, Interpreter.Find(arguments[0]));
@@ -47,7 +68,7 @@ internal sealed class ProcessCommandLine
     public static ProcessCommandLine ParseWindows(string commandLine, string program)
     {
         string[] arguments = [.. WindowsCommandLineParser.Split(commandLine, program).Select(NormalizeWindowsText)];
-        var line = new ProcessCommandLine(string.Join(' ', arguments), isWindows: true);
+        var line = new ProcessCommandLine(arguments, isWindows: true);
         line.AddNameOffsets(0, arguments[0], "");
         line.FindScript(arguments, Interpreter.FindOnWindows(GetFileName(arguments[0])));
         return line;
@@ -59,7 +80,7 @@ internal sealed class ProcessCommandLine
     /// </summary>
     public bool Matches(string pattern)
     {
-        if (_isWindows)
+        if (IsWindows)
         {
             pattern = NormalizeWindowsText(pattern);
         }
@@ -80,6 +101,7 @@ internal sealed class ProcessCommandLine
 
     private void FindScript(string[] arguments, Interpreter? interpreter)
     {
+        Interpreter = interpreter;
         if (interpreter is null)
         {
             return;
@@ -97,7 +119,8 @@ internal sealed class ProcessCommandLine
                 AddNameOffsets(offset, argument, "");
                 if (hasName && argument != interpreter.Subcommand)
                 {
-                    Script = isUnambiguous && (isNextProgram || interpreter.HasPositionalScript) ? GetFileName(argument) : "";
+                    ScriptPath = isUnambiguous && (isNextProgram || interpreter.HasPositionalScript) ? argument : "";
+                    ScriptArguments = arguments[(w + 1)..];
                     return;
                 }
 
@@ -108,10 +131,12 @@ internal sealed class ProcessCommandLine
             if (kind == OptionKind.Program && valueIndex < argument.Length)
             {
                 AddNameOffsets(offset + valueIndex, argument[valueIndex..], "");
-                Script = isUnambiguous && hasName ? GetFileName(argument[valueIndex..]) : "";
+                ScriptPath = isUnambiguous && hasName ? argument[valueIndex..] : "";
+                ScriptArguments = arguments[(w + 1)..];
                 return;
             }
 
+            HasInlineCode |= kind == OptionKind.Code;
             if (kind == OptionKind.Code && interpreter.IsShell)
             {
                 return;
@@ -132,8 +157,6 @@ internal sealed class ProcessCommandLine
 
     private static string NormalizeWindowsText(string text) =>
         $"{text} ".Replace("\"", "").Replace(".exe ", " ", StringComparison.OrdinalIgnoreCase)[..^1].Replace('\\', '/');
-
-    private static string GetFileName(string path) => path[(path.LastIndexOf('/') + 1)..];
 
     /// <summary>
     /// Records each offset at which a pattern can start, so that a name matches with a full path, a partial path or no path. In a process
@@ -188,5 +211,5 @@ internal sealed class ProcessCommandLine
         }
     }
 
-    private bool CharsEqual(char a, char b) => a == b || (_isWindows && char.ToUpperInvariant(a) == char.ToUpperInvariant(b));
+    private bool CharsEqual(char a, char b) => a == b || (IsWindows && char.ToUpperInvariant(a) == char.ToUpperInvariant(b));
 }

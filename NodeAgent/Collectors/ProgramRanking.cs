@@ -1,3 +1,5 @@
+using ClusterMonitor.NodeAgent.Collectors.Programs;
+
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>Selects the programs that are recorded in a sample.</summary>
@@ -8,7 +10,7 @@ internal static class ProgramRanking
     /// <summary>Selects the largest programs and the busiest of the others, ordered by CPU usage and then by memory.</summary>
     /// <param name="indexes">Receives up to <see cref="MaxCount"/> indexes.</param>
     /// <returns>The number of indexes written.</returns>
-    public static int SelectTop(ReadOnlySpan<ProcessSample> programs, Span<int> indexes)
+    public static int SelectTop(ReadOnlySpan<ProgramReading> programs, Span<int> indexes)
     {
         Span<int> largest = stackalloc int[IProcessSource.TopByMemory];
         var count = 0;
@@ -34,9 +36,10 @@ internal static class ProgramRanking
         return count;
     }
 
-    private static void Insert(ReadOnlySpan<ProcessSample> programs, int index, Span<int> ranking, ref int count, bool byCpu)
+    private static void Insert(ReadOnlySpan<ProgramReading> programs, int index, Span<int> ranking, ref int count, bool byCpu)
     {
-        if (count == ranking.Length && !HasHigherUsage(programs[index], programs[ranking[^1]], byCpu))
+        var hasExited = programs[index].MemoryBytes is null;
+        if (hasExited || (count == ranking.Length && !HasHigherUsage(programs[index], programs[ranking[^1]], byCpu)))
         {
             return;
         }
@@ -50,6 +53,6 @@ internal static class ProgramRanking
         ranking[position] = index;
     }
 
-    private static bool HasHigherUsage(in ProcessSample a, in ProcessSample b, bool byCpu) =>
-        byCpu && a.CpuPermyriad != b.CpuPermyriad ? a.CpuPermyriad > b.CpuPermyriad : a.ResidentBytes > b.ResidentBytes;
+    private static bool HasHigherUsage(in ProgramReading a, in ProgramReading b, bool byCpu) =>
+        byCpu && a.Cores != b.Cores ? a.Cores > b.Cores : a.MemoryBytes > b.MemoryBytes;
 }

@@ -1,3 +1,5 @@
+using ClusterMonitor.NodeAgent.Collectors.Programs;
+
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>
@@ -9,6 +11,11 @@ internal sealed class WatchList
     public const int MaxNames = 64;
 
     private const int MaxNameLength = 255;
+
+    /// <summary>Lies above the number of programs and users that can have series at one time.</summary>
+    private const int MaxAlerting = 256;
+
+    private volatile IReadOnlyList<ProgramId> _alerting = [];
 
     private volatile object _commands = ImmutableArray<string>.Empty;
 
@@ -36,6 +43,9 @@ internal sealed class WatchList
     /// <summary>Gets the names and wildcard patterns of the programs that alert rules select.</summary>
     public ImmutableArray<string> Programs => (ImmutableArray<string>)_programs;
 
+    /// <summary>Gets the programs that have an open alert, and the users, whose entries have no name.</summary>
+    public IReadOnlyList<ProgramId> Alerting => _alerting;
+
     /// <summary>Gets the collector errors for the names that are not monitored. The instance changes only with its contents.</summary>
     public IReadOnlyList<CollectorError> Errors => _errors;
 
@@ -54,6 +64,13 @@ internal sealed class WatchList
 
         SetAliasTargets(_aliasTargets);
     }
+
+    public void SetAlerting(IEnumerable<AlertingProgram> programs) => _alerting =
+    [
+        .. programs.Where(entry => IsValidName(entry.Program + entry.User))
+            .Select(entry => new ProgramId(entry.Program, entry.User))
+            .Take(MaxAlerting),
+    ];
 
     public void SetAliasTargets(IReadOnlyList<string> names)
     {

@@ -23,6 +23,7 @@ internal static class HelperCatalog
         new(DiskScan.TaskName, DiskScan.RunHelperTaskAsync) { Timeout = MaxActionDuration },
         new("disks", ReadDiskHealthTask.RunAsync),
         new(ReadHaproxyStatsTask.Name, ReadHaproxyStatsTask.RunAsync),
+        new(ReadProcessMemoryTask.Name, ReadProcessMemoryTask.RunAsync),
         new("pools", ReadZfsPoolsTask.RunAsync),
         new(ListSocketsTask.Name, ListSocketsTask.RunAsync),
         new(ReadDeviceMapperTask.Name, ReadDeviceMapperTask.RunAsync),

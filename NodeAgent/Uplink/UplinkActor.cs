@@ -64,6 +64,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Receive<WatchProcesses>(watch =>
         {
             _state.WatchList.Update(watch.Commands, watch.Units, watch.Programs);
+            _state.WatchList.SetAlerting(watch.Alerting);
             _state.LogRules?.Assign(_settings.SeedKey, watch.Logs);
             _session.HasWatchList = true;
         });

@@ -78,6 +78,9 @@ internal sealed class WorkloadLister : ReceiveActor, IWithTimers
             new WorkloadsResponse { NodeId = nodeId, RequestId = requestId, List = (WorkloadList)list });
     }
 
+    /// <summary>A table can hold a thread and open files.</summary>
+    protected override void PostStop() => _table.Reset();
+
     private static ILiveTable CreateTable(WorkloadKind kind, AgentState state) => kind switch
     {
         WorkloadKind.WorkloadJobs => new LiveJobTable(state.Jobs!),

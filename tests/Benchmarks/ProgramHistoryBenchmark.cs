@@ -13,6 +13,7 @@ internal sealed class ProgramHistoryBenchmark : IAsyncDisposable
 {
     private const string NodeId = "00000000000000000000000000000001";
     private const int HostSeries = 120;
+    private const int UserCount = 20;
     private const long StartMs = 20_833 * TimeSpan.MillisecondsPerDay;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("program-bench-");
@@ -27,22 +28,22 @@ internal sealed class ProgramHistoryBenchmark : IAsyncDisposable
     private long _blockBytes;
     private int _nameCount;
 
-    private ProgramHistoryBenchmark(bool hasPrograms, int stepSeconds)
+    private ProgramHistoryBenchmark(int userCount, int stepSeconds)
     {
         var host = new SyntheticSampleSource(seed: 1, HostSeries);
-        _source = hasPrograms ? new ProgramSampleSource(host, seed: 1) { StepSeconds = stepSeconds } : host;
+        _source = new ProgramSampleSource(host, seed: 1, userCount) { StepSeconds = stepSeconds };
         _stepSeconds = stepSeconds;
         _seed = InProcessSeed.Start(Database, new ManualWallClock(StartMs), Console.Error.WriteLine);
     }
 
     private string Database => Path.Combine(_folder.FullName, "journal.db");
 
-    /// <summary>Prints what a day adds to the archive, with and without the series of programs.</summary>
+    /// <summary>Prints what a day adds to the archive, without people and with 20.</summary>
     public static async Task MeasureStorageAsync()
     {
-        foreach (var hasPrograms in new[] { false, true })
+        foreach (var userCount in new[] { 0, UserCount })
         {
-            await using var run = new ProgramHistoryBenchmark(hasPrograms, stepSeconds: 1);
+            await using var run = new ProgramHistoryBenchmark(userCount, stepSeconds: 1);
             await run._seed.Join([NodeId], MetricSchema.Empty);
             await run.RunDayAsync();
             Print(new()
@@ -59,7 +60,7 @@ internal sealed class ProgramHistoryBenchmark : IAsyncDisposable
     /// <summary>Prints the live heap after each day of a month, with one sample per minute.</summary>
     public static async Task MeasureMemoryAsync()
     {
-        await using var run = new ProgramHistoryBenchmark(hasPrograms: true, stepSeconds: 60);
+        await using var run = new ProgramHistoryBenchmark(UserCount, stepSeconds: 60);
         await run._seed.Join([NodeId], MetricSchema.Empty);
         for (var day = 1; day <= 30; day++)
         {

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Load;
 
 /// <summary>
 /// Adds the series that the agent's <see cref="ProgramCollector"/> reports for 100 simulated programs. Ten of them are services. The others
-/// run for up to 30 minutes, and are replaced by programs with new names.
+/// run for up to 30 minutes, and are replaced by programs with new names, which can belong to people.
 /// </summary>
 internal sealed class ProgramSampleSource : ISampleSource, IProgramSource
 {
@@ -19,20 +19,23 @@ internal sealed class ProgramSampleSource : ISampleSource, IProgramSource
     private readonly ISampleSource _inner;
     private readonly Random _random;
     private readonly ProgramCollector _collector;
-    private readonly ProcessSample[] _programs = new ProcessSample[ProgramCount];
+    private readonly ProgramReading[] _programs = new ProgramReading[ProgramCount];
+    private readonly int _userCount;
     private readonly (long ExitTick, int MeanCpuPermyriad)[] _plans = new (long, int)[ProgramCount];
     private (MetricSchema? Schema, ImmutableArray<MetricDescriptor> Programs) _layout;
     private long _nextChangeTick;
     private int _startCount;
 
     /// <param name="inner">A source whose schema does not change.</param>
-    public ProgramSampleSource(ISampleSource inner, int seed)
+    /// <param name="userCount">The number of people who run the programs other than the services.</param>
+    public ProgramSampleSource(ISampleSource inner, int seed, int userCount = 0)
     {
+        _userCount = userCount;
         _inner = inner;
         _random = new Random(seed);
         _collector = new ProgramCollector(this, new WatchList());
 
-        // An agent adds programs faster after it starts. A random age also keeps the nodes from changing their schemas at the same time.
+        // A random age keeps the nodes from changing their schemas at the same time.
         for (var age = _random.Next(600, 1200); age > 0; age--)
         {
             Advance(1);
@@ -46,9 +49,9 @@ internal sealed class ProgramSampleSource : ISampleSource, IProgramSource
 
     public long LastReadTick { get; private set; } = -1;
 
-    public ReadOnlySpan<ProcessSample> Programs => _programs;
+    public ReadOnlySpan<ProgramReading> Programs => _programs;
 
-    public long MeasureMemory(int index) => _programs[index].ResidentBytes;
+    public ProgramMemory MeasureMemory(int index) => new(_programs[index].MemoryBytes ?? 0);
 
     public CollectedValues Collect()
     {
@@ -83,7 +86,7 @@ internal sealed class ProgramSampleSource : ISampleSource, IProgramSource
     }
 
     /// <summary>Sizes range from 1 MiB to 1 GiB. Half of the services and a tenth of the other programs use CPU time.</summary>
-    private ProcessSample Start(int index)
+    private ProgramReading Start(int index)
     {
         var isService = index < ServiceCount;
         var isBusy = _random.Next(isService ? 2 : 10) == 0;
@@ -91,13 +94,15 @@ internal sealed class ProgramSampleSource : ISampleSource, IProgramSource
         _plans[index] = (exitTick, isBusy ? _random.Next(100, 3000) : 0);
         var mebibytes = isService ? Math.Pow(2, 5 + (5 * _random.NextDouble())) : Math.Pow(2, 9 * _random.NextDouble());
         var name = isService ? $"service-{index}" : $"job-{_startCount}";
-        return new ProcessSample(++_startCount, name, 0, (long)(mebibytes * (1 << 20)), 1);
+        var user = isService || _userCount == 0 ? "" : $"user-{index % _userCount}";
+        _startCount++;
+        return new ProgramReading(new ProgramId(name, user), 0, (long)(mebibytes * (1 << 20)));
     }
 
     /// <summary>The CPU usage of a busy program varies by 50%, and its memory by 0.5%.</summary>
-    private ProcessSample Change(int index) => _plans[index].MeanCpuPermyriad == 0 ? _programs[index] : _programs[index] with
+    private ProgramReading Change(int index) => _plans[index].MeanCpuPermyriad == 0 ? _programs[index] : _programs[index] with
     {
-        CpuPermyriad = (int)(_plans[index].MeanCpuPermyriad * (0.5 + _random.NextDouble())),
-        ResidentBytes = (long)(_programs[index].ResidentBytes * (0.995 + (0.01 * _random.NextDouble()))),
+        Cores = _plans[index].MeanCpuPermyriad * (0.5 + _random.NextDouble()) / 10_000,
+        MemoryBytes = (long?)(_programs[index].MemoryBytes * (0.995 + (0.01 * _random.NextDouble()))),
     };
 }

@@ -1,6 +1,7 @@
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Guests;
+using ClusterMonitor.NodeAgent.Collectors.Linux.Processes;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
 using ClusterMonitor.NodeAgent.Collectors.Programs;
 using ClusterMonitor.NodeAgent.Helper;
@@ -27,6 +28,9 @@ internal sealed class LinuxMachine(
     private readonly SystemdWatcher _systemd = new(new SystemdBusClient(root, time), jobs ?? new JobRegistry(null, time, _ => { }), time);
     private ContainerRunWatcher? _containerRuns;
 
+    private ProcessSources ProcessSources =>
+        field ??= new ProcessSources(root, time, _containerNameResolver, helperClient ?? new HelperClient(root, time));
+
     public IProgramRunner Programs { get; } = new LinuxProgramRunner(root);
 
     public string LogDirectory => $"{root}/var/log";
@@ -34,6 +38,8 @@ internal sealed class LinuxMachine(
     public WorkloadTracker Workloads => _systemd.Workloads;
 
     public ContainerNameResolver Containers => _containerNameResolver;
+
+    public string UnreadableProcessHint => "a process hangs, or /proc is mounted with hidepid";
 
     public bool HasHostMetrics { get; init; } = true;
 
@@ -56,7 +62,7 @@ internal sealed class LinuxMachine(
         var oomKills = new OomKillTracker(root, _systemd);
         var network = new NetDevCollector(_procPath, _sysPath);
         var filesystems = new FilesystemCollector(root, helper, hardware, time);
-        var processes = new ProcessCollector(_procPath, _sysPath);
+        var processes = new ProcessCollector(ProcessSources, watched);
         return
         [
             .. LxcGuest.IsGuest(root) ? CreateGuestCollectors() : CreateHostCollectors(helper, hardware, filesystems, oomKills),
@@ -72,7 +78,7 @@ internal sealed class LinuxMachine(
             new UptimeCollector(_procPath),
             processes,
             new ProgramCollector(processes, watched),
-            new WatchedProcessCollector(_procPath, watched),
+            new WatchedProcessCollector(processes, watched),
             new UpdatesCollector(root, helper, time),
             new CgroupCollector(root, _containerNameResolver) { OomKills = oomKills },
             new CgroupCollector(root, _containerNameResolver, watched),
@@ -92,16 +98,12 @@ internal sealed class LinuxMachine(
 
     public int? CountProcesses(string program)
     {
-        var watched = new WatchList();
-        watched.Update([program], []);
-        using var processes = new WatchedProcessCollector(_procPath, watched);
-        processes.Read(default);
-        Span<long> count = [0];
-        processes.Write(count);
-        return (int)count[0];
+        using var scanner = ProcessSources.CreateScanner();
+        scanner.Identifier.NextPatterns = [program];
+        return scanner.Scan() ? WatchedProcessCollector.Count(scanner, 0) : null;
     }
 
-    public ILiveTable CreateProcessTable() => new LiveProcessTable(_procPath, $"{root}/etc/passwd");
+    public ILiveTable CreateProcessTable() => new LiveProcessTable(ProcessSources);
 
     public ILiveTable CreateContainerTable() => new LiveCgroupTable(root, _containerNameResolver, _systemd, listUnits: false);
 

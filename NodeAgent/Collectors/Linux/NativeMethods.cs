@@ -86,11 +86,28 @@ internal static unsafe partial class NativeMethods
         return getrlimit(RlimitNoFile, limits) == 0 ? (int)Math.Min(limits[0], int.MaxValue) : 1024;
     }
 
-    public static int OpenAt(int directoryFd, ReadOnlySpan<byte> path)
+    /// <summary>Returns the target of a link without accessing it, or null if the link cannot be read.</summary>
+    public static string? ReadLink(string path)
     {
-        fixed (byte* p = path)
+        var buffer = stackalloc byte[4096];
+        fixed (byte* p = Encoding.UTF8.GetBytes(path + '\0'))
         {
-            return openat(directoryFd, p, ReadOnlyCloseOnExec);
+            return readlink(p, buffer, 4096) is >= 0 and var length ? Encoding.UTF8.GetString(buffer, (int)length) : null;
+        }
+    }
+
+    /// <summary>Looks up an account through NSS, which can block. Returns null if it does not exist or the lookup fails.</summary>
+    public static (string Name, string Shell)? GetAccount(uint userId)
+    {
+        // On 64-bit Linux, struct passwd has six words. The first points to the name, and the last to the shell.
+        var fields = stackalloc nint[6];
+        var buffer = new byte[64 * 1024];
+        nint* result;
+        fixed (byte* b = buffer)
+        {
+            return getpwuid_r(userId, fields, b, buffer.Length, &result) == 0 && result != null
+                ? (Marshal.PtrToStringUTF8(fields[0]) ?? "", Marshal.PtrToStringUTF8(fields[5]) ?? "")
+                : null;
         }
     }
 
@@ -183,7 +200,10 @@ internal static unsafe partial class NativeMethods
     private static partial int open(byte* path, int flags);
 
     [LibraryImport("libc")]
-    private static partial int openat(int directoryFd, byte* path, int flags);
+    private static partial nint readlink(byte* path, byte* buffer, nint size);
+
+    [LibraryImport("libc")]
+    private static partial int getpwuid_r(uint userId, nint* entry, byte* buffer, nint size, nint** result);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial nint pread(int fd, byte* buffer, nint count, nint offset);

@@ -27,6 +27,23 @@ internal readonly record struct ProcessName(long Low, long High)
 /// <summary>A subset of the fields in /proc/PID/stat. Times are in clock ticks and memory is in pages. See proc_pid_stat(5).</summary>
 internal readonly record struct ProcessStat(ProcessName Name, long CpuTicks, int Threads, long StartTicks, long ResidentPages)
 {
+    // PF_FORKNOEXEC and PF_KTHREAD in include/linux/sched.h.
+    private const long ForkedFlag = 0x40;
+    private const long KernelThreadFlag = 0x200000;
+
+    /// <summary>Gets the single-letter state code used by ps.</summary>
+    public char State { get; init; }
+
+    public int ParentPid { get; init; }
+
+    /// <summary>Gets the CPU time of the children that the process has waited for, including that of their children.</summary>
+    public long ChildCpuTicks { get; init; }
+
+    /// <summary>Gets whether the process has not executed a program since it was forked.</summary>
+    public bool IsForked { get; init; }
+
+    public bool IsKernelThread { get; init; }
+
     /// <summary>
     /// Parses a line such as "8508 (name) S 1 ...". The name can contain spaces and parentheses, so it extends to the last closing
     /// parenthesis. Returns false if the line is malformed.
@@ -43,9 +60,14 @@ internal readonly record struct ProcessStat(ProcessName Name, long CpuTicks, int
 
         // Field numbers are 1-based, and the first field after the name is field 3.
         var fields = new KernelTextReader(text[(nameEnd + 1)..]);
-        fields.Skip(14 - 3);
+        var state = fields.ReadToken() is [var code, ..] ? (char)code : '?';
+        var parentPid = fields.ReadInt64();
+        fields.Skip(9 - 5);
+        var flags = fields.ReadInt64();
+        fields.Skip(14 - 10);
         var cpuTicks = fields.ReadInt64() + fields.ReadInt64();
-        fields.Skip(20 - 16);
+        var childCpuTicks = fields.ReadInt64() + fields.ReadInt64();
+        fields.Skip(20 - 18);
         var threads = fields.ReadInt64();
         fields.Skip(1);
         var startTicks = fields.ReadInt64();
@@ -56,7 +78,14 @@ internal readonly record struct ProcessStat(ProcessName Name, long CpuTicks, int
             cpuTicks,
             (int)Math.Min(threads, int.MaxValue),
             startTicks,
-            Math.Min(residentPages, 1L << 42));
+            Math.Min(residentPages, 1L << 42))
+        {
+            State = state,
+            ParentPid = (int)Math.Min(parentPid, int.MaxValue),
+            ChildCpuTicks = childCpuTicks,
+            IsForked = (flags & ForkedFlag) != 0,
+            IsKernelThread = (flags & KernelThreadFlag) != 0,
+        };
         return threads > 0 || residentPages == 0;
     }
 

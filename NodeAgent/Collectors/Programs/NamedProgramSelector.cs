@@ -1,54 +1,60 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Programs;
 
-/// <summary>Selects the programs that alert rules name. The watch list limits the names, and this type limits wildcard matches.</summary>
+/// <summary>Selects the programs that alert rules name. The watch list limits the names, and this type limits their matches.</summary>
 internal sealed class NamedProgramSelector
 {
     public const int MaxWildcardMatches = 16;
 
+    /// <summary>An exact name matches one program for each person who runs it.</summary>
+    public const int MaxProgramsOfPeople = 64;
+
     /// <summary>An exited program keeps its place for this long, which also limits how often wildcard matches change the schema.</summary>
     public const int ExitedRetentionSeconds = 600;
 
-    private readonly Dictionary<string, long> _lastSeenByName = new(StringComparer.Ordinal);
+    private readonly Dictionary<ProgramId, long> _lastSeen = [];
 
-    public IEnumerable<string> Names => _lastSeenByName.Keys;
+    public IEnumerable<ProgramId> Programs => _lastSeen.Keys;
 
-    /// <summary>Gets the running programs that match a wildcard pattern but exceed the limit.</summary>
-    public IReadOnlyList<string> Omitted { get; private set; } = [];
+    /// <summary>Gets the running programs that match but exceed a limit.</summary>
+    public IReadOnlyList<ProgramId> Omitted { get; private set; } = [];
 
     /// <param name="now">The monotonic time in seconds.</param>
-    public void Update(IReadOnlyList<ProgramReading> readings, ImmutableArray<string> patterns, long now)
+    public void Update(IReadOnlyList<ProgramReading> running, ImmutableArray<string> patterns, long now)
     {
         if (patterns.IsEmpty)
         {
-            _lastSeenByName.Clear();
+            _lastSeen.Clear();
             Omitted = [];
             return;
         }
 
-        foreach (var (name, lastSeen) in _lastSeenByName)
+        foreach (var (id, lastSeen) in _lastSeen)
         {
-            if (now - lastSeen >= ExitedRetentionSeconds || !IsNamed(name))
+            if (now - lastSeen >= ExitedRetentionSeconds || !IsNamed(id))
             {
-                _lastSeenByName.Remove(name);
+                _lastSeen.Remove(id);
             }
         }
 
-        List<string> omitted = [];
-        foreach (var (name, _, _) in readings.Where(reading => IsNamed(reading.Name)).OrderByDescending(reading => reading.MemoryBytes))
+        List<ProgramId> omitted = [];
+        foreach (var (id, _, _) in running.Where(reading => IsNamed(reading.Id)).OrderByDescending(reading => reading.MemoryBytes))
         {
-            if (_lastSeenByName.ContainsKey(name) || patterns.Contains(name)
-                || Names.Count(followed => !patterns.Contains(followed)) < MaxWildcardMatches)
+            if (_lastSeen.ContainsKey(id) || HasRoom(id))
             {
-                _lastSeenByName[name] = now;
+                _lastSeen[id] = now;
             }
             else
             {
-                omitted.Add(name);
+                omitted.Add(id);
             }
         }
 
         Omitted = omitted;
 
-        bool IsNamed(string name) => patterns.Any(pattern => NamePattern.Matches(pattern, name));
+        bool IsNamed(ProgramId id) => patterns.Any(pattern => NamePattern.Matches(pattern, id.Name));
+
+        bool HasRoom(ProgramId id) => patterns.Contains(id.Name)
+            ? id.User.Length == 0 || Programs.Count(other => other.User.Length > 0 && patterns.Contains(other.Name)) < MaxProgramsOfPeople
+            : Programs.Count(other => !patterns.Contains(other.Name)) < MaxWildcardMatches;
     }
 }

@@ -1,24 +1,29 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Programs;
 
 /// <summary>
-/// Reports the CPU and memory usage of the main programs and of those that rules name. The values change once per block of default length,
-/// in which a constant column takes only a few bytes.
+/// Reports the CPU and memory usage of people, of the main programs, and of the programs that rules name or that have an open alert. The
+/// values change once per block of default length, in which a constant column takes only a few bytes.
 /// </summary>
 internal sealed class ProgramCollector(IProgramSource source, WatchList watched) : ICollector
 {
     public const int IntervalTicks = 10;
 
+    /// <summary>Each change of the series costs storage space, so all displacements of a period are made at once.</summary>
+    public const int DisplacementPeriodSeconds = 60;
+
+    private readonly ProgramReadings _readings = new(source);
     private readonly ProgramSelector _mainPrograms = new();
     private readonly NamedProgramSelector _namedPrograms = new();
-    private readonly Dictionary<string, double> _cpuSecondsByName = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, long> _residentBytesByName = new(StringComparer.Ordinal);
-    private readonly List<string> _runningNames = [];
-    private readonly HashSet<string> _selectedNames = new(StringComparer.Ordinal);
-    private List<string> _names = [];
-    private long[] _values = [];
-    private double _elapsedSeconds;
+    private readonly UserSelector _users = new();
+    private readonly HashSet<ProgramId> _selected = [];
+    private readonly HashSet<ProgramId> _estimated = [];
+    private readonly List<ProgramReading> _running = [];
+    private readonly List<long> _values = [];
+    private List<ProgramId> _programs = [];
+    private List<string> _userNames = [];
     private long? _lastTick;
     private long _nextReadingTick;
+    private long _nextDisplacementTick;
 
     public string Name => CollectorNames.Programs;
 
@@ -38,120 +43,181 @@ internal sealed class ProgramCollector(IProgramSource source, WatchList watched)
         _lastTick = tick.Number;
         if (isContinuous)
         {
-            AddCpuTime(tick.Elapsed.TotalSeconds);
+            _readings.AddScan(tick.Elapsed.TotalSeconds);
         }
         else
         {
-            StartInterval(tick.Number);
+            _readings.StartInterval();
+            _nextReadingTick = tick.Number;
         }
 
         if (tick.Number >= _nextReadingTick)
         {
+            _readings.EndInterval();
             TakeReading(tick.Number);
-            StartInterval(tick.Number + IntervalTicks);
+            _readings.StartInterval();
+            _nextReadingTick = tick.Number + IntervalTicks;
         }
     }
 
     public void Write(Span<long> values) => _values.CopyTo(values);
 
-    private static string GetName(in ProcessSample program) =>
-        ProgramMetrics.GetProgramName(ProcessSample.FormatName(program.Name, program.Script));
+    private static long EncodeCpu(double? cores) => cores is { } value ? (long)Math.Round(value * 1000) : MetricValue.Missing;
 
-    private void StartInterval(long readingTick)
-    {
-        _cpuSecondsByName.Clear();
-        _elapsedSeconds = 0;
-        _nextReadingTick = readingTick;
-    }
-
-    private void AddCpuTime(double seconds)
-    {
-        _elapsedSeconds += seconds;
-        foreach (ref readonly var program in source.Programs)
-        {
-            if (program.CpuPermyriad > 0)
-            {
-                var name = GetName(program);
-                _cpuSecondsByName[name] = _cpuSecondsByName.GetValueOrDefault(name) + (seconds * program.CpuPermyriad / 10_000);
-            }
-        }
-    }
-
-    private double GetCores(string name) => _elapsedSeconds > 0 ? _cpuSecondsByName.GetValueOrDefault(name) / _elapsedSeconds : double.NaN;
+    private static long EncodeMemory(long bytes) => (long)Math.Ceiling((double)bytes / ProgramMetrics.MemoryResolutionBytes);
 
     private void TakeReading(long now)
     {
-        // Different programs can have the same name, as the kernel's workers do.
-        _runningNames.Clear();
-        _residentBytesByName.Clear();
-        foreach (ref readonly var program in source.Programs)
+        var mayDisplace = now >= _nextDisplacementTick;
+        var hasChanged = SelectPrograms(now, mayDisplace);
+        hasChanged |= SelectUsers(now, mayDisplace);
+        if (hasChanged && mayDisplace)
         {
-            var name = GetName(program);
-            _runningNames.Add(name);
-            _residentBytesByName[name] = _residentBytesByName.GetValueOrDefault(name) + program.ResidentBytes;
+            _nextDisplacementTick = now + DisplacementPeriodSeconds;
         }
 
-        var readings = new List<ProgramReading>(_residentBytesByName.Count);
-        foreach (var (name, bytes) in _residentBytesByName)
+        _values.Clear();
+        foreach (var program in _programs)
         {
-            readings.Add(new ProgramReading(name, GetCores(name), bytes));
+            hasChanged |= AddValues(program);
         }
 
-        _mainPrograms.Update(readings, now);
-        _namedPrograms.Update(readings, watched.Programs, now);
-        UpdateDescriptors();
+        foreach (var user in _userNames)
+        {
+            var usage = _users.GetUsage(user);
+            _values.Add(EncodeCpu(_readings.HasCpuUsage ? usage.Cores : null));
+            _values.Add(EncodeMemory(usage.MemoryBytes));
+        }
+
+        if (hasChanged)
+        {
+            Descriptors = [.. Describe()];
+        }
+
         UpdateErrors();
-
-        foreach (var (i, name) in _names.Index())
-        {
-            var isRunning = _residentBytesByName.ContainsKey(name);
-            var hasCpuUsage = _elapsedSeconds > 0 && (isRunning || _cpuSecondsByName.ContainsKey(name));
-            _values[2 * i] = hasCpuUsage ? (long)Math.Round(GetCores(name) * 1000) : MetricValue.Missing;
-            _values[(2 * i) + 1] = isRunning
-                ? (long)Math.Ceiling((double)MeasureMemory(name) / ProgramMetrics.MemoryResolutionBytes)
-                : MetricValue.Missing;
-        }
     }
 
-    private long MeasureMemory(string name)
+    /// <summary>Returns whether the selection has changed.</summary>
+    private bool SelectPrograms(long now, bool mayDisplace)
     {
-        long bytes = 0;
-        for (var i = 0; i < _runningNames.Count; i++)
+        _running.Clear();
+        _running.AddRange(_readings.All.Where(program => program is { MemoryBytes: not null, Id.User: not UserMetrics.OtherPeople }));
+        _mainPrograms.Update(_running, now, mayDisplace);
+        _namedPrograms.Update(_running, watched.Programs, now);
+        _selected.Clear();
+        _selected.UnionWith(_mainPrograms.Programs);
+        _selected.UnionWith(_namedPrograms.Programs);
+
+        // A series without values means that the program has exited, which is not true of one that has a new name.
+        _selected.UnionWith(watched.Alerting.Where(program => program.Name.Length > 0 && !HasNewIdentity(program)));
+        if (_selected.Count == _programs.Count && _programs.TrueForAll(_selected.Contains))
         {
-            if (_runningNames[i] == name)
+            return false;
+        }
+
+        _programs = [.. _selected.OrderBy(id => id.Name, StringComparer.Ordinal).ThenBy(id => id.User, StringComparer.Ordinal)];
+        _estimated.IntersectWith(_selected);
+        return true;
+    }
+
+    /// <summary>Determines whether a program from before version 0.8.0 is running under another name, or as that of a person.</summary>
+    private bool HasNewIdentity(ProgramId program)
+    {
+        if (program.User.Length > 0 || _programs.Contains(program) || _running.Exists(other => other.Id == program))
+        {
+            return false;
+        }
+
+        return _running.Exists(other => other.Id.Name == program.Name) || source.RenamedPrograms.Any(names => names.Former == program.Name);
+    }
+
+    /// <summary>Returns whether the selection has changed.</summary>
+    private bool SelectUsers(long now, bool mayDisplace)
+    {
+        var alerting = watched.Alerting.Where(program => program.Name.Length == 0).Select(program => program.User);
+        var names = source.HiddenReason is null ? _users.Update(_readings, alerting, now, mayDisplace) : [];
+        var hasChanged = !names.SequenceEqual(_userNames);
+        _userNames = names;
+        return hasChanged;
+    }
+
+    /// <summary>Returns whether the program needs a new series that marks its memory as an estimate.</summary>
+    private bool AddValues(ProgramId program)
+    {
+        var memory = _readings.MeasureMemory(program);
+        var isEstimated = memory?.Accuracy == MemoryAccuracy.Estimated;
+        var hasNewFlag = isEstimated && _estimated.Add(program);
+        var bytes = memory is { Accuracy: not MemoryAccuracy.Pending } known ? EncodeMemory(known.Bytes) : MetricValue.Missing;
+        _values.Add(EncodeCpu(_readings.GetCores(program)));
+        _values.Add(bytes);
+        if (_estimated.Contains(program))
+        {
+            _values.Add(bytes == MetricValue.Missing ? MetricValue.Missing : Convert.ToInt64(isEstimated));
+        }
+
+        return hasNewFlag;
+    }
+
+    private IEnumerable<MetricDescriptor> Describe()
+    {
+        foreach (var program in _programs)
+        {
+            yield return ProgramMetrics.DescribeCpu(program.Name, program.User);
+            yield return ProgramMetrics.DescribeMemory(program.Name, program.User);
+            if (_estimated.Contains(program))
             {
-                bytes += source.MeasureMemory(i);
+                yield return ProgramMetrics.DescribeMemoryEstimated(program.Name, program.User);
             }
         }
 
-        return bytes;
-    }
-
-    private void UpdateDescriptors()
-    {
-        _selectedNames.Clear();
-        _selectedNames.UnionWith(_mainPrograms.Names);
-        _selectedNames.UnionWith(_namedPrograms.Names);
-        if (_selectedNames.Count != _names.Count || !_names.TrueForAll(_selectedNames.Contains))
+        foreach (var user in _userNames)
         {
-            _names = [.. _selectedNames.Order(StringComparer.Ordinal)];
-            _values = new long[2 * _names.Count];
-            Descriptors = [.. _names.SelectMany(name => new[] { ProgramMetrics.DescribeCpu(name), ProgramMetrics.DescribeMemory(name) })];
+            yield return UserMetrics.DescribeCpu(user);
+            yield return UserMetrics.DescribeMemory(user);
         }
     }
 
     private void UpdateErrors()
     {
-        var omitted = _namedPrograms.Omitted.Count == 0 ? _namedPrograms.Omitted : [.. _namedPrograms.Omitted.Except(_names)];
-        if (omitted.Count == 0)
+        if (Errors.Count == 0 && watched.Programs.IsEmpty && source.HiddenReason is null)
         {
-            Errors = [];
+            return;
         }
-        else if (Errors is not [var error] || !omitted.Contains(error.Subject))
+
+        List<CollectorError> errors = [.. FindOutdatedNames()];
+        if (source.HiddenReason is { } reason)
         {
-            var reason = $"{omitted[0]} is not followed: patterns can match at most {NamedProgramSelector.MaxWildcardMatches} programs; "
-                + "use narrower patterns or exact names";
-            Errors = [new CollectorError("program rules", reason) { Subject = omitted[0] }];
+            errors.Add(new CollectorError("processes", reason));
+        }
+
+        // The error keeps its subject while that program is omitted, so that its alert does not change.
+        var omitted = _namedPrograms.Omitted.Where(id => !_selected.Contains(id)).Select(id => id.Name).ToList();
+        if (omitted.Count > 0)
+        {
+            var name = omitted.Find(candidate => Errors.Any(error => error.Subject == candidate)) ?? omitted[0];
+            var text = $"{name} is not followed: patterns can match at most {NamedProgramSelector.MaxWildcardMatches} programs, and exact "
+                + $"names {NamedProgramSelector.MaxProgramsOfPeople} programs of people; use narrower patterns or exact names";
+            errors.Add(new CollectorError("program rules", text) { Subject = name });
+        }
+
+        if (!errors.SequenceEqual(Errors))
+        {
+            Errors = errors;
+        }
+    }
+
+    /// <summary>Finds the names in rules that match no running program, but that one of them had before version 0.8.0.</summary>
+    private IEnumerable<CollectorError> FindOutdatedNames()
+    {
+        foreach (var pattern in watched.Programs.Where(pattern => !_programs.Exists(id => NamePattern.Matches(pattern, id.Name))))
+        {
+            var names = source.RenamedPrograms.Where(renamed => NamePattern.Matches(pattern, renamed.Former))
+                .Select(renamed => $"\"{renamed.Current}\"").Distinct().Order(StringComparer.Ordinal).Take(3).ToList();
+            if (names.Count > 0)
+            {
+                var text = $"the name has changed; in the rule, use {string.Join(" or ", names)}";
+                yield return new CollectorError($"program \"{NameSanitizer.Sanitize(pattern)}\"", text) { Subject = pattern };
+            }
         }
     }
 }

@@ -1,74 +1,70 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Programs;
 
-/// <param name="Cores">The mean CPU usage since the previous reading.</param>
-internal readonly record struct ProgramReading(string Name, double Cores, long MemoryBytes);
-
 /// <summary>
 /// Selects the main programs of a node. Each new name changes the node's schema, so a program must rank at the top for a while before it is
-/// followed, the rate of new names is limited, and a program keeps its place until another one needs it.
+/// followed, and it keeps its place until another one needs it.
 /// </summary>
 internal sealed class ProgramSelector
 {
     public const int MaxPrograms = 12;
 
-    /// <summary>After a burst of <see cref="MaxPrograms"/>, one program is added in each period.</summary>
-    public const int AdmissionPeriodSeconds = 600;
-
-    private const int TopByMemory = 5;
+    private const int TopByMemory = 4;
+    private const int TopByLongTermGrowth = 2;
+    private const int TopByRecentGrowth = 2;
     private const int TopByCpu = 3;
-    private const int TopByGrowth = 2;
     private const double MinCores = 0.02;
     private const long MinGrowthBytes = 10 << 20;
     private const int MinTopSeconds = 20;
     private const int ExitedRetentionSeconds = 3600;
 
-    /// <summary>The memory that a program allocates while it starts does not count as growth.</summary>
-    private const int StartupSeconds = 60;
+    /// <summary>The time constant with which CPU usage is smoothed, so that a program that works in bursts stays at the top.</summary>
+    private const double CpuSmoothingSeconds = 30;
 
-    /// <summary>The time constant with which the baseline follows the memory, so that a leak of 40 MiB a day still counts.</summary>
-    private const double BaselineSeconds = 6 * 3600;
-
-    private readonly Dictionary<string, Candidate> _candidates = new(StringComparer.Ordinal);
+    private readonly Dictionary<ProgramId, Candidate> _candidates = [];
     private readonly List<Candidate> _followed = [];
-    private double _admissionBudget = MaxPrograms;
+    private readonly List<Candidate> _running = [];
     private long? _lastUpdate;
 
-    public IEnumerable<string> Names => _followed.Select(program => program.Name);
+    public IEnumerable<ProgramId> Programs => _followed.Select(program => program.Id);
 
-    /// <param name="readings">The running programs, with distinct names.</param>
+    /// <param name="readings">The running programs.</param>
     /// <param name="now">The monotonic time in seconds.</param>
-    public void Update(IReadOnlyList<ProgramReading> readings, long now)
+    /// <param name="mayDisplace">Whether a program may be added if there is no free place.</param>
+    public void Update(IReadOnlyList<ProgramReading> readings, long now, bool mayDisplace)
     {
         var isFirstUpdate = _lastUpdate is null;
         var elapsed = now - (_lastUpdate ?? now);
         _lastUpdate = now;
-        _admissionBudget = Math.Min(MaxPrograms, _admissionBudget + ((double)elapsed / AdmissionPeriodSeconds));
 
-        var running = readings.Select(reading => Track(reading, now, elapsed)).ToList();
+        _running.Clear();
+        foreach (var reading in readings)
+        {
+            _running.Add(Track(reading, now, elapsed));
+        }
+
         RemoveExited(now);
-        var top = FindTop(running);
+        var top = FindTop(_running);
         foreach (var program in _candidates.Values)
         {
             program.SetTop(top.Contains(program), now);
         }
 
-        if (top.TrueForAll(_followed.Contains))
+        foreach (var program in top)
         {
-            return;
-        }
-
-        var waiting = top.Except(_followed).Where(program => isFirstUpdate || now - program.TopSince >= MinTopSeconds);
-        foreach (var program in waiting.OrderBy(program => program.TopSince).Take((int)_admissionBudget))
-        {
-            Follow(program, now);
+            var isEstablished = isFirstUpdate || now - program.TopSince >= MinTopSeconds;
+            if (isEstablished && !_followed.Contains(program) && (mayDisplace || _followed.Count < MaxPrograms))
+            {
+                Follow(program, now);
+            }
         }
     }
 
     private static List<Candidate> FindTop(List<Candidate> running)
     {
-        List<Candidate> top = new(TopByMemory + TopByGrowth + TopByCpu);
+        List<Candidate> top = new(MaxPrograms);
         AddLargest(top, running, TopByMemory, minimum: 1, program => program.MemoryBytes);
-        AddLargest(top, running, TopByGrowth, MinGrowthBytes, program => program.GrowthBytes);
+        AddLargest(top, running, TopByLongTermGrowth, MinGrowthBytes, program => program.LongTermGrowth.Bytes);
+        AddLargest(top, running, TopByRecentGrowth, MinGrowthBytes, program => program.RecentGrowth.Bytes);
         AddLargest(top, running, TopByCpu, MinCores, program => program.Cores);
         return top;
     }
@@ -98,10 +94,10 @@ internal sealed class ProgramSelector
 
     private Candidate Track(ProgramReading reading, long now, long elapsed)
     {
-        if (!_candidates.TryGetValue(reading.Name, out var program))
+        if (!_candidates.TryGetValue(reading.Id, out var program))
         {
-            program = new Candidate(reading.Name, now);
-            _candidates.Add(reading.Name, program);
+            program = new Candidate(reading.Id, now);
+            _candidates.Add(reading.Id, program);
         }
 
         program.Add(reading, now, elapsed);
@@ -115,7 +111,7 @@ internal sealed class ProgramSelector
         {
             if (program.LastSeen != now && !_followed.Contains(program))
             {
-                _candidates.Remove(program.Name);
+                _candidates.Remove(program.Id);
             }
         }
     }
@@ -129,20 +125,42 @@ internal sealed class ProgramSelector
         }
 
         _followed.Add(program);
-        _admissionBudget--;
     }
 
-    private sealed class Candidate(string name, long firstSeen)
+    /// <summary>The memory that a program uses above a baseline, which follows the memory with a delay.</summary>
+    /// <param name="startupSeconds">The memory that a program allocates in this time after it starts does not count.</param>
+    /// <param name="baselineSeconds">The time constant of the baseline.</param>
+    private sealed class Growth(int startupSeconds, double baselineSeconds)
     {
         private double _baselineBytes;
 
-        public string Name => name;
+        public double Bytes { get; private set; }
+
+        public void Add(long memoryBytes, long age, long elapsed)
+        {
+            if (age <= startupSeconds || memoryBytes < _baselineBytes)
+            {
+                _baselineBytes = memoryBytes;
+            }
+
+            Bytes = memoryBytes - _baselineBytes;
+            _baselineBytes += Bytes * Math.Min(1, elapsed / baselineSeconds);
+        }
+    }
+
+    private sealed class Candidate(ProgramId id, long firstSeen)
+    {
+        public ProgramId Id => id;
 
         public double Cores { get; private set; }
 
         public long MemoryBytes { get; private set; }
 
-        public double GrowthBytes => MemoryBytes - _baselineBytes;
+        /// <summary>Gets the growth of the last hours, in which a leak of 40 MiB a day still counts.</summary>
+        public Growth LongTermGrowth { get; } = new(startupSeconds: 60, baselineSeconds: 6 * 3600);
+
+        /// <summary>Gets the growth of the last minutes, so that earlier growth of other programs cannot hide a new leak.</summary>
+        public Growth RecentGrowth { get; } = new(startupSeconds: 10, baselineSeconds: 120);
 
         public long LastSeen { get; private set; }
 
@@ -153,17 +171,11 @@ internal sealed class ProgramSelector
 
         public void Add(ProgramReading reading, long now, long elapsed)
         {
-            Cores = reading.Cores;
-            MemoryBytes = reading.MemoryBytes;
+            Cores += (reading.Cores - Cores) * Math.Min(1, elapsed / CpuSmoothingSeconds);
+            MemoryBytes = reading.MemoryBytes ?? 0;
             LastSeen = now;
-            if (now - firstSeen <= StartupSeconds || MemoryBytes < _baselineBytes)
-            {
-                _baselineBytes = MemoryBytes;
-            }
-            else
-            {
-                _baselineBytes += GrowthBytes * Math.Min(1, elapsed / BaselineSeconds);
-            }
+            LongTermGrowth.Add(MemoryBytes, now - firstSeen, elapsed);
+            RecentGrowth.Add(MemoryBytes, now - firstSeen, elapsed);
         }
 
         public void SetTop(bool isTop, long now)

@@ -8,8 +8,6 @@ internal sealed class LiveWindowsProcessTable(IWindowsApi windows) : ILiveTable
     /// </summary>
     private const int MaxProcesses = 3000;
 
-    private const int MaxNameLength = 60;
-
     private WindowsProcessScanner? _processScanner;
     private long _lastRefreshTimestamp;
 
@@ -40,7 +38,7 @@ internal sealed class LiveWindowsProcessTable(IWindowsApi windows) : ILiveTable
         Pid = process.Id,
         Parent = process.ParentId,
         User = process.GetUserName(windows),
-        Name = GetDisplayName(process),
+        Name = process.GetProgramName(windows).Text,
         CpuPermyriad = process.RecentUsage.GetCpuPermyriad(elapsed),
         ResidentBytes = process.ResidentBytes,
         Threads = process.Threads,
@@ -48,10 +46,4 @@ internal sealed class LiveWindowsProcessTable(IWindowsApi windows) : ILiveTable
         WriteBytesPerS = ProcessUsage.ComputeRate(process.RecentUsage.BytesWritten, elapsed),
         StartedMs = process.StartedMs,
     };
-
-    private string GetDisplayName(WindowsProcess process)
-    {
-        var script = process.GetCommandLine(windows).Script;
-        return script.Length == 0 ? process.Name : NameSanitizer.Sanitize($"{process.Name} {script}", MaxNameLength);
-    }
 }

@@ -16,6 +16,7 @@ internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList wat
     private long[] _counts = [];
     private TimeSpan _elapsed;
     private ProcessSample[] _programs = [];
+    private ProgramReading[] _readings = [];
 
     public string Name => "processes";
 
@@ -25,13 +26,19 @@ internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList wat
 
     public long LastReadTick { get; private set; } = -1;
 
-    public ReadOnlySpan<ProcessSample> Programs => _programs;
+    public ReadOnlySpan<ProgramReading> Programs => _readings;
+
+    public IEnumerable<(string Former, string Current)> RenamedPrograms => _processScanner.Processes.Values
+        .Select(p => (Former: ProgramNamer.GetFormerName(p.GetCommandLine(windows), p.Name), Current: p.GetProgramName(windows).Text))
+        .Where(names => names.Former != names.Current);
 
     public void Read(in CollectorTick tick)
     {
         _elapsed = tick.Elapsed;
         _processScanner.Refresh();
-        _programs = [.. _processScanner.Processes.Values.GroupBy(p => (p.Name, p.GetCommandLine(windows).Script)).Select(Sum)];
+        _programs = [.. _processScanner.Processes.Values.GroupBy(p => p.GetProgramName(windows).Text).Select(Sum)];
+        _readings = Array.ConvertAll(_programs, program => new ProgramReading(
+            new ProgramId(ProcessSample.FormatName(program.Name, program.Script)), program.CpuPermyriad / 10_000.0, program.ResidentBytes));
         LastReadTick = tick.Number;
         if (_commands != watched.Commands)
         {
@@ -66,22 +73,28 @@ internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList wat
     public ImmutableArray<ProcessSample> GetTopProcesses()
     {
         var indexes = new int[ProgramRanking.MaxCount];
-        var count = ProgramRanking.SelectTop(_programs, indexes);
+        var count = ProgramRanking.SelectTop(_readings, indexes);
         return [.. indexes.Take(count).Select(i => _programs[i])];
     }
 
-    public long MeasureMemory(int index) => _programs[index].ResidentBytes;
+    public ProgramMemory MeasureMemory(int index) =>
+        new(_programs[index].ResidentBytes, _programs[index].IsMemoryEstimated ? MemoryAccuracy.Estimated : MemoryAccuracy.Measured);
 
     // The processes of a program share the same libraries, so only the largest shareable part is counted.
     private ProcessSample Sum(IEnumerable<WindowsProcess> processes)
     {
-        var busiest = processes.MaxBy(p => (p.RecentUsage.CpuTicks, p.ResidentBytes))!;
+        var first = processes.First();
+        var count = processes.Count();
+        var name = first.GetProgramName(windows);
+        var user = first.GetUserName(windows);
         var cpu = (int)Math.Min(int.MaxValue, processes.Sum(p => (long)p.RecentUsage.GetCpuPermyriad(_elapsed)));
         var bytes = processes.Sum(p => p.PrivateBytes) + processes.Max(p => p.ResidentBytes - p.PrivateBytes);
-        return new ProcessSample(busiest.Id, busiest.Name, cpu, bytes, processes.Sum(p => p.Threads))
+        return new ProcessSample(count == 1 ? first.Id : 0, name.Executable, cpu, bytes, processes.Sum(p => p.Threads))
         {
-            Script = busiest.GetCommandLine(windows).SanitizedScript,
-            Count = processes.Count(),
+            Script = name.Script,
+            Count = count,
+            User = processes.All(p => p.GetUserName(windows) == user) ? user : "",
+            IsMemoryEstimated = count > 1,
         };
     }
 }

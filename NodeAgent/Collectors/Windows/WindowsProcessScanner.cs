@@ -1,3 +1,5 @@
+using ClusterMonitor.NodeAgent.Collectors.Programs;
+
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
 /// <summary>Holds the state of a process across scans.</summary>
@@ -7,6 +9,7 @@ internal sealed class WindowsProcess(int id, long creationTime, string name)
 {
     private ProcessCommandLine? _commandLine;
     private bool _isCommandLineUnreadable;
+    private ProgramName? _programName;
     private string? _user;
 
     public int Id => id;
@@ -45,6 +48,9 @@ internal sealed class WindowsProcess(int id, long creationTime, string name)
 
         return _commandLine;
     }
+
+    public ProgramName GetProgramName(IWindowsApi windows) =>
+        _programName ??= ProgramNamer.GetName(GetCommandLine(windows), name, ProcessLocation.Unknown);
 
     /// <summary>Returns true if the command line is unreadable and the executable name is consistent with the pattern.</summary>
     public bool CouldMatch(IWindowsApi windows, string pattern)
@@ -132,7 +138,7 @@ internal sealed class WindowsProcessScanner(IWindowsApi windows)
     /// </summary>
     public int? CountMatches(string pattern)
     {
-        var count = _current.Values.Count(p => p.GetCommandLine(windows).Matches(pattern));
+        var count = _current.Values.Count(p => ProgramNamer.Matches(pattern, p.GetCommandLine(windows), p.GetProgramName(windows)));
         return count == 0 && _current.Values.Any(p => p.CouldMatch(windows, pattern)) ? null : count;
     }
 

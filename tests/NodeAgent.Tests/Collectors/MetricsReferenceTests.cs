@@ -168,6 +168,8 @@ public sealed class MetricsReferenceTests : IDisposable
                 "system.filesystem.unmeasured", "1", MetricKind.Gauge, 0, ("device", "x"), ("mountpoint", "x"), ("type", "x"))]),
             ("overheating", [MetricDescriptor.Of(
                 "hw.temperature.overheated", "Cel", MetricKind.Gauge, -3, ("device", "x"), ("sensor", "x"))]),
+            ("programs", [ProgramMetrics.DescribeCpu("x", "x"), ProgramMetrics.DescribeMemory("x", "x")]),
+            ("programs", [ProgramMetrics.DescribeMemoryEstimated("x", "x"), UserMetrics.DescribeCpu("x"), UserMetrics.DescribeMemory("x")]),
             ("jobs", JobCollector.CreateDescriptors("x")),
         })
         {

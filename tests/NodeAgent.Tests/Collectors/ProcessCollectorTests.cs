@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ClusterMonitor.NodeAgent.Collectors.Programs;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
@@ -13,6 +14,7 @@ public sealed class ProcessCollectorTests
             out var stat));
         Assert.Equal("a) R (b) c", stat.Name.ToString());
         Assert.Equal((1000, 17, 98765, 4242), (stat.CpuTicks, stat.Threads, stat.StartTicks, stat.ResidentPages));
+        Assert.Equal(('S', 1, 11, false), (stat.State, stat.ParentPid, stat.ChildCpuTicks, stat.IsForked));
     }
 
     [Fact]
@@ -35,16 +37,16 @@ public sealed class ProcessCollectorTests
     [Fact]
     public void Selects_the_top_three_by_memory_and_the_top_five_of_the_others_by_CPU()
     {
-        ProcessSample[] processes =
+        ProgramReading[] processes =
         [
             CreateSample(1, 0, 10), CreateSample(2, 50, 1), CreateSample(3, 60, 99), CreateSample(4, 70, 1), CreateSample(5, 50, 2),
             CreateSample(6, 0, 20), CreateSample(7, 1, 1), CreateSample(8, 0, 9), CreateSample(9, 0, 8),
         ];
         var selected = new int[8];
         Assert.Equal(8, ProgramRanking.SelectTop(processes, selected));
-        Assert.Equal([4, 3, 5, 2, 7, 6, 1, 8], selected.Select(i => processes[i].Pid));
+        Assert.Equal([4, 3, 5, 2, 7, 6, 1, 8], selected.Select(i => int.Parse(processes[i].Id.Name, null)));
         Assert.Equal(2, ProgramRanking.SelectTop(processes.AsSpan(..2), selected));
-        Assert.Equal([2, 1], selected[..2].Select(i => processes[i].Pid));
+        Assert.Equal([2, 1], selected[..2].Select(i => int.Parse(processes[i].Id.Name, null)));
     }
 
     [Theory]
@@ -58,11 +60,11 @@ public sealed class ProcessCollectorTests
     [Fact]
     public void Scan_finds_the_current_process_with_its_memory_and_threads()
     {
-        using var scan = new ProcessScanner("/proc");
+        using var scan = CreateScanner();
         scan.Scan();
         scan.Scan();
         var self = scan.Processes.ToArray().Single(p => p.Pid == Environment.ProcessId);
-        Assert.True(self.Threads > 1);
+        Assert.True(self.Stat.Threads > 1);
         Assert.True(self.ResidentPages > 1000);
         Assert.Equal(scan.Processes.ToArray().Select(p => p.Pid).Order(), scan.Processes.ToArray().Select(p => p.Pid));
     }
@@ -76,33 +78,17 @@ public sealed class ProcessCollectorTests
             .WithFile("proc/7/stat", "7 (db) S 1 7 7 0 -1 4194560 1 2 3 4 700 300 5 6 20 0 9 0 98765 123456789 4242 0\n")
             .WithFile("proc/7/statm", "90000 70000 100 1 0 2 0\n")
             .WithFile("proc/8/stat", "8 (old) S 1 8 8 0 -1 4194560 1 2 3 4 700 300 5 6 20 0 9 0 98765 123456789 11 0\n");
-        using var collector = new ProcessCollector(tree.Proc, tree.Sys);
+        using var collector = new ProcessCollector(ProcessTree.CreateSources(tree.Root), new WatchList());
         collector.Read(new CollectorTick(0, TimeSpan.Zero));
         Assert.Equal(
             [70_000L * Environment.SystemPageSize, 11L * Environment.SystemPageSize],
             collector.GetTopProcesses().Select(p => p.ResidentBytes));
     }
 
-    [Theory]
-    [InlineData("python3|-u|/opt/report.py|--password=secret|", "report.py")]
-    [InlineData("python3|-c|secret|", "")]
-    [InlineData("python3|/opt/trunc", "")]
-    public void Records_the_script_of_an_interpreter_but_no_other_arguments(string commandLine, string script)
-    {
-        using var tree = new KernelTree()
-            .WithFile("proc/loadavg", "0 0 0 1/1 8\n")
-            .WithFile("proc/7/stat", "7 (python3) S 1 7 7 0 -1 4194560 1 2 3 4 700 300 5 6 20 0 9 0 98765 123456789 4242 0\n")
-            .WithFile("proc/7/cmdline", commandLine.Replace('|', '\0'));
-        using var collector = new ProcessCollector(tree.Proc, tree.Sys);
-        collector.Read(new CollectorTick(0, TimeSpan.Zero));
-        var process = Assert.Single(collector.GetTopProcesses());
-        Assert.Equal(("python3", script), (process.Name, process.Script));
-    }
-
     [Fact]
     public void Scan_adds_new_processes_and_removes_exited_ones()
     {
-        using var scan = new ProcessScanner("/proc");
+        using var scan = CreateScanner();
         scan.Scan();
         using var child = Process.Start(new ProcessStartInfo("sleep", "60"))!;
         try
@@ -123,22 +109,22 @@ public sealed class ProcessCollectorTests
     [Fact]
     public void Cached_and_uncached_scans_return_the_same_processes()
     {
-        using var cached = new ProcessScanner("/proc");
-        using var uncached = new ProcessScanner("/proc", maxOpenFiles: 0);
+        using var cached = CreateScanner();
+        using var uncached = CreateScanner(maxOpenFiles: 0);
         for (var round = 0; round < 3; round++)
         {
             cached.Scan();
         }
 
         // Cached scans run before and after the uncached scan, to exclude processes that called exec in between.
-        var before = cached.Processes.ToArray().ToDictionary(p => p.Pid);
+        var before = cached.Processes.ToArray().ToDictionary(p => p.Pid, p => p.Stat);
         uncached.Scan();
         cached.Scan();
 
         Assert.Equal(0, uncached.OpenFileCount);
         var pairs = uncached.Processes.ToArray()
-            .Join(cached.Processes.ToArray(), p => p.Pid, p => p.Pid, (a, b) => (a, b))
-            .Where(p => before.TryGetValue(p.b.Pid, out var previous) && previous.StartTicks == p.b.StartTicks && previous.Name == p.b.Name)
+            .Join(cached.Processes.ToArray(), p => p.Pid, p => p.Pid, (a, b) => (a.Pid, a: a.Stat, b: b.Stat))
+            .Where(p => before.TryGetValue(p.Pid, out var previous) && previous.StartTicks == p.b.StartTicks && previous.Name == p.b.Name)
             .ToList();
         Assert.True(pairs.Count > 5);
         Assert.All(pairs, p => Assert.Equal(p.a.StartTicks, p.b.StartTicks));
@@ -151,10 +137,16 @@ public sealed class ProcessCollectorTests
     [Fact]
     public void Scan_does_not_allocate_and_respects_the_open_file_limit()
     {
-        // Newly started processes cause allocations, so only one round has to be allocation-free.
-        using var scan = new ProcessScanner("/proc", maxOpenFiles: 20);
+        using var tree = new ProcessTree().With(Enumerable.Range(1, 30).Select(pid => new FakeProcess(pid, "sleep")));
+        foreach (var pid in Enumerable.Range(1, 30))
+        {
+            tree.Files.WithFile($"proc/{pid}/schedstat", "5 6 7\n").WithFile("proc/loadavg", "0 0 0 1/1 30\n");
+        }
+
+        // The first rounds identify the processes, and a garbage collection can change the count of a later one.
+        using var scan = tree.Sources.CreateScanner(maxOpenFiles: 20);
         Assert.Contains(0, Enumerable.Range(0, 100).Select(_ => MeasureScanAllocations()));
-        Assert.InRange(scan.OpenFileCount, 0, 20);
+        Assert.Equal(20, scan.OpenFileCount);
 
         long MeasureScanAllocations()
         {
@@ -165,5 +157,7 @@ public sealed class ProcessCollectorTests
         }
     }
 
-    private static ProcessSample CreateSample(int pid, int cpu, long bytes) => new(pid, "program", cpu, bytes, 1);
+    private static ProgramReading CreateSample(int number, int cpu, long bytes) => new(new ProgramId($"{number}"), cpu, bytes);
+
+    private static ProcessScanner CreateScanner(int maxOpenFiles = 500) => ProcessTree.CreateSources("").CreateScanner(maxOpenFiles);
 }

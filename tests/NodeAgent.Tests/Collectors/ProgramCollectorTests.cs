@@ -9,10 +9,15 @@ public sealed class ProgramCollectorTests
     private readonly FakeSource _source = new();
     private readonly WatchList _watched = new();
     private readonly ProgramCollector _collector;
+    private int _jobCount;
 
     public ProgramCollectorTests() => _collector = new ProgramCollector(_source, _watched);
 
-    private List<string> Followed => [.. _collector.Descriptors.Select(series => series.Attribute("program")!).Distinct()];
+    private List<string> Followed =>
+        [.. _collector.Descriptors.Select(series => series.Attribute("program")).OfType<string>().Distinct()];
+
+    private List<string> Users =>
+        [.. _collector.Descriptors.Where(series => series.Name == UserMetrics.Cpu).Select(series => series.Attribute("user")!)];
 
     [Fact]
     public void The_cpu_usage_is_unknown_at_first_and_then_the_mean_of_the_interval()
@@ -52,7 +57,7 @@ public sealed class ProgramCollectorTests
         Run("backup", 2);
         Run("gzip", 1, cores: 1);
         Advance(10);
-        Run("gzip", 1);
+        _source.Running.Remove(new ProgramId("gzip"));
         Advance(2 * 3600);
 
         Assert.Equal((0, 2e6), GetValues("backup"));
@@ -75,22 +80,140 @@ public sealed class ProgramCollectorTests
     [Fact]
     public void Changing_names_stay_within_the_limits_and_do_not_displace_the_main_programs()
     {
-        const int Seconds = 6 * 3600;
-        var random = new Random(1);
-        var names = new HashSet<string>();
+        const int Seconds = 3 * 3600;
+        var changes = 0;
         RunServices();
-        for (var second = 0; second < Seconds; second += 10)
+        foreach (var _ in Churn(Seconds, new Random(1)))
         {
-            _source.Running.Remove($"job-{(second / 10) - 90}");
-            Run($"job-{second / 10}", random.Next(1, 100), cores: random.NextDouble());
+            var before = _collector.Descriptors;
             Advance(10);
-            names.UnionWith(Followed);
-            Assert.InRange(Followed.Count, 5, ProgramSelector.MaxPrograms);
-            Assert.Equal(5, Followed.Count(name => name.StartsWith("service", StringComparison.Ordinal)));
+            changes += _collector.Descriptors == before ? 0 : 1;
+            Assert.InRange(Followed.Count, 4, ProgramSelector.MaxPrograms);
+            Assert.Superset(new HashSet<string> { "service-6", "service-7", "service-8", "service-9" }, Followed.ToHashSet());
         }
 
-        var maxNames = ProgramSelector.MaxPrograms + (Seconds / ProgramSelector.AdmissionPeriodSeconds);
-        Assert.InRange(names.Count, maxNames / 2, maxNames);
+        Assert.InRange(changes, 10, ProgramSelector.MaxPrograms + (Seconds / ProgramCollector.DisplacementPeriodSeconds));
+    }
+
+    [Theory]
+    [InlineData(20, 10, 0)]
+    [InlineData(9000, 0, 0)]
+    [InlineData(1, 0, 2)]
+    public void A_growing_large_or_busy_program_has_a_series_within_two_minutes(long megabytes, long growthPerReading, double cores)
+    {
+        for (var seed = 0; seed < 8; seed++)
+        {
+            // Other programs have grown by far more in the last hour.
+            var name = $"new-{seed}";
+            RunServices();
+            foreach (var step in Churn(600 + (10 * seed), new Random(seed)))
+            {
+                Run($"cache-{step % 3}", 100 + (5 * Math.Min(step, 40)));
+                Advance(10);
+            }
+
+            foreach (var step in Churn(120, new Random(seed)))
+            {
+                Run(name, megabytes + (step * growthPerReading), cores);
+                Advance(10);
+            }
+
+            Assert.Contains(name, Followed);
+            _source.Running.Remove(new ProgramId(name));
+        }
+    }
+
+    [Fact]
+    public void A_program_with_an_open_alert_is_followed_even_if_it_is_small_or_has_exited()
+    {
+        RunServices();
+        Run("small", 1, user: "ann");
+        _watched.SetAlerting([new() { Program = "small", User = "ann" }, new() { Program = "exited" }, new() { User = "gone" }]);
+        Advance(11);
+
+        Assert.Equal((0, 1e6), GetValues("small", "ann"));
+        Assert.Equal((double.NaN, double.NaN), GetValues("exited"));
+        Assert.Equal((0, 0), GetUserValues("gone"));
+    }
+
+    [Fact]
+    public void A_former_name_in_a_rule_is_an_error_that_gives_the_new_name()
+    {
+        Run("node shop/index.js", 100);
+        _source.Renamed.Add(("node-MainThread index.js", "node shop/index.js"));
+        _watched.Update([], [], "node-MainThread index.js", "node*", "absent");
+        _watched.SetAlerting([new() { Program = "node-MainThread index.js" }]);
+        Advance(1);
+
+        Assert.Equal(
+            "program \"node-MainThread index.js\" (the name has changed; in the rule, use \"node shop/index.js\")",
+            Assert.Single(_collector.Errors).Text);
+        Assert.Equal(["node shop/index.js"], Followed);
+
+        _watched.Update([], [], "node shop/index.js");
+        Advance(10);
+        Assert.Empty(_collector.Errors);
+    }
+
+    [Fact]
+    public void A_node_has_series_of_users_only_while_people_use_it()
+    {
+        Run("db", 200, cores: 1);
+        Advance(11);
+        Assert.Empty(Users);
+
+        Run("train.py", 300, cores: 2, user: "ann");
+        Run("train.py", 100, cores: 0.5, user: "chen");
+        Run("bash", 5, user: "chen");
+        Advance(10);
+        Assert.Equal(["(others)", "(system)", "ann", "chen"], Users);
+        Assert.Equal([(0, 0), (1, 200e6), (2, 300e6), (0.5, 105e6)], Users.Select(GetUserValues));
+
+        Advance(5);
+        _source.Running.Clear();
+        Advance(5);
+        Assert.Equal((1, 0), GetUserValues("ann"));
+        Advance(3610);
+        Assert.Empty(Users);
+    }
+
+    [Fact]
+    public void People_beyond_the_limit_are_summed_until_they_displace_a_smaller_one()
+    {
+        const int People = UserSelector.MaxPeople + 10;
+        foreach (var number in Enumerable.Range(0, People))
+        {
+            Run("bash", 10, cores: 0.01, user: $"user{number}");
+        }
+
+        Advance(61);
+        Assert.Equal(UserSelector.MaxPeople + 2, Users.Count);
+        Assert.Equal((0.1, 100e6), GetUserValues(UserMetrics.OtherPeople));
+
+        Run("make", 10, cores: 4, user: "newcomer");
+        Advance(10);
+        Assert.Equal((4, 10e6), GetUserValues("newcomer"));
+        Assert.Equal(UserSelector.MaxPeople + 2, Users.Count);
+        Assert.Equal(4 + (People * 0.01), Users.Sum(user => GetUserValues(user).Cpu), 6);
+    }
+
+    [Fact]
+    public void Memory_has_a_gap_until_it_is_measured_and_a_flag_if_it_cannot_be()
+    {
+        var flag = ProgramMetrics.DescribeMemoryEstimated("pool");
+        Run("pool", 200);
+        _source.Accuracy = MemoryAccuracy.Pending;
+        Advance(1);
+        Assert.Equal(double.NaN, GetValues("pool").Memory);
+        Assert.DoesNotContain(flag, _collector.Descriptors);
+
+        _source.Accuracy = MemoryAccuracy.Estimated;
+        Advance(10);
+        Assert.Equal((200e6, 1), (GetValues("pool").Memory, GetValue(flag)));
+
+        _source.Accuracy = MemoryAccuracy.Measured;
+        Advance(10);
+        Assert.Equal(0, GetValue(flag));
     }
 
     [Fact]
@@ -106,12 +229,12 @@ public sealed class ProgramCollectorTests
         _watched.Update([], [], "worker-*", "cron", "absent");
         Advance(1);
         Assert.Equal(1e6, GetValues("cron").Memory);
-        Assert.Equal(5 + 1 + NamedProgramSelector.MaxWildcardMatches, Followed.Count);
+        Assert.Equal(4 + 1 + NamedProgramSelector.MaxWildcardMatches, Followed.Count);
         Assert.Equal("worker-0", Assert.Single(_collector.Errors).Subject);
 
         _watched.Update([], []);
         Advance(10);
-        Assert.Equal(5, Followed.Count);
+        Assert.Equal(4, Followed.Count);
         Assert.Empty(_collector.Errors);
     }
 
@@ -128,21 +251,19 @@ public sealed class ProgramCollectorTests
         Assert.Equal((double.NaN, 200e6), GetValues("db"));
     }
 
-    [Fact]
-    public void Programs_with_the_same_series_name_are_summed()
+    private void Run(string name, long megabytes, double cores = 0, string user = "") =>
+        _source.Running[new ProgramId(name, user)] = new ProgramReading(new ProgramId(name, user), cores, megabytes * Megabyte);
+
+    /// <summary>Starts a job before each reading, and keeps the last 90 running.</summary>
+    private IEnumerable<int> Churn(int seconds, Random random)
     {
-        Run("a,b", 1);
-        Run("a*b", 2);
-        Run("kworker/0:1", 0, cores: 0.25);
-        Run("kworker/u4:2", 0, cores: 0.25);
-        Advance(41);
-
-        Assert.Equal((0, 3e6), GetValues("a_b"));
-        Assert.Equal((0.5, 0), GetValues("kworker"));
+        for (var step = 0; step < seconds / 10; step++, _jobCount++)
+        {
+            _source.Running.Remove(new ProgramId($"job-{_jobCount - 90}"));
+            Run($"job-{_jobCount}", random.Next(1, 100), cores: random.NextDouble());
+            yield return step;
+        }
     }
-
-    private void Run(string name, long megabytes, double cores = 0) =>
-        _source.Running[name] = new ProcessSample(1, name, (int)(cores * 10_000), megabytes * Megabyte, 1);
 
     private void RunServices()
     {
@@ -161,27 +282,37 @@ public sealed class ProgramCollectorTests
         }
     }
 
-    private (double Cpu, double Memory) GetValues(string program)
+    private (double Cpu, double Memory) GetValues(string program, string user = "") =>
+        (GetValue(ProgramMetrics.DescribeCpu(program, user)), GetValue(ProgramMetrics.DescribeMemory(program, user)));
+
+    private (double Cpu, double Memory) GetUserValues(string user) =>
+        (GetValue(UserMetrics.DescribeCpu(user)), GetValue(UserMetrics.DescribeMemory(user)));
+
+    private double GetValue(MetricDescriptor series)
     {
         var values = new long[_collector.Descriptors.Length];
         _collector.Write(values);
-        return (GetValue(ProgramMetrics.DescribeCpu(program)), GetValue(ProgramMetrics.DescribeMemory(program)));
-
-        double GetValue(MetricDescriptor series) => series.ToDouble(values[_collector.Descriptors.IndexOf(series)]);
+        return series.ToDouble(values[_collector.Descriptors.IndexOf(series)]);
     }
 
     private sealed class FakeSource : IProgramSource
     {
-        private ProcessSample[] _programs = [];
+        private ProgramReading[] _programs = [];
 
-        public Dictionary<string, ProcessSample> Running { get; } = [];
+        public Dictionary<ProgramId, ProgramReading> Running { get; } = [];
+
+        public List<(string Former, string Current)> Renamed { get; } = [];
+
+        public MemoryAccuracy Accuracy { get; set; }
 
         public long LastReadTick { get; set; } = -1;
 
-        public ReadOnlySpan<ProcessSample> Programs => _programs;
+        public ReadOnlySpan<ProgramReading> Programs => _programs;
+
+        public IEnumerable<(string Former, string Current)> RenamedPrograms => Renamed;
 
         public void Scan() => _programs = [.. Running.Values];
 
-        public long MeasureMemory(int index) => _programs[index].ResidentBytes;
+        public ProgramMemory MeasureMemory(int index) => new(_programs[index].MemoryBytes!.Value, Accuracy);
     }
 }

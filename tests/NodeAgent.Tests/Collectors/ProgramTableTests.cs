@@ -1,4 +1,6 @@
-using System.Collections.Immutable;
+using ClusterMonitor.NodeAgent.Collectors.Programs;
+using ClusterMonitor.NodeAgent.Helper;
+using ClusterMonitor.NodeAgent.Tests.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
@@ -7,167 +9,180 @@ public sealed class ProgramTableTests : IDisposable
 {
     private static readonly int PageSize = Environment.SystemPageSize;
 
-    private readonly KernelTree _tree = new KernelTree()
-        .WithFile("proc/loadavg", "0 0 0 1/1 8\n")
-        .WithFile("sys/fs/cgroup/cgroup.controllers", "memory\n");
-
-    private readonly ProcessCollector _collector;
-
-    public ProgramTableTests() => _collector = new ProcessCollector(_tree.Proc, _tree.Sys);
+    private readonly ProcessTree _tree = new();
 
     [Fact]
     public void A_pool_of_small_workers_outranks_larger_single_processes()
     {
-        AddProcess(1, "java", 5_000);
+        _tree.With(new FakeProcess(1, "java") { ResidentPages = 5_000 });
         AddPool("php-fpm", 40, resident: 1_000, shared: 300);
-        var top = Collect(0);
+        var top = _tree.Collect();
         Assert.Equal([("php-fpm", 40, 28_300), ("java", 1, 5_000)], top.Select(p => (p.Name, p.Count, p.ResidentBytes / PageSize)));
         Assert.Equal(40, top[0].Threads);
+        Assert.Equal([true, false], top.Select(p => p.IsMemoryEstimated));
     }
 
     [Fact]
     public void A_pool_that_only_maps_shared_memory_does_not_displace_larger_programs()
     {
         AddPool("postgres", 40, resident: 1_010, shared: 1_000);
-        foreach (var pid in Enumerable.Range(1, 8))
-        {
-            AddProcess(pid, $"app{pid}", 2_000);
-        }
+        AddLargerPrograms();
 
-        Assert.Equal(["app1", "app2", "app3", "app4", "app5", "app6", "app7", "app8"], Collect(0).Select(p => p.Name).Order());
+        Assert.Equal(["app1", "app2", "app3", "app4", "app5", "app6", "app7", "app8"], _tree.Collect().Select(p => p.Name).Order());
     }
 
     [Fact]
     public void Shared_pages_also_count_once_for_a_followed_program_outside_the_top()
     {
         AddPool("nginx", 4, resident: 100, shared: 90);
-        foreach (var pid in Enumerable.Range(1, 8))
-        {
-            AddProcess(pid, $"app{pid}", 2_000);
-        }
+        AddLargerPrograms();
 
-        Assert.DoesNotContain(Collect(0), program => program.Name == "nginx");
-        var index = Array.FindIndex(_collector.Programs.ToArray(), program => program.Name == "nginx");
-        Assert.Equal(130, _collector.MeasureMemory(index) / PageSize);
+        Assert.DoesNotContain(_tree.Collect(), program => program.Name == "nginx");
+        var index = Array.FindIndex(_tree.Collector.Programs.ToArray(), program => program.Id.Name == "nginx");
+        Assert.Equal(new ProgramMemory(130 * PageSize, MemoryAccuracy.Pending), _tree.Collector.MeasureMemory(index));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(990)]
+    public async Task The_proportional_size_replaces_an_estimate_that_is_too_high_or_too_low(int sharedPages)
+    {
+        AddPool("gunicorn", 10, resident: 1_000, sharedPages);
+        SetProportionalPages(10, 500);
+        var program = Assert.Single(await _tree.MeasureAsync());
+        Assert.Equal((5_000, false), (program.ResidentBytes / PageSize, program.IsMemoryEstimated));
     }
 
     [Fact]
-    public void Pages_that_are_shared_after_a_fork_count_once_if_the_proportional_size_is_readable()
+    public async Task The_helper_reads_the_proportional_size_that_the_agent_cannot_read()
     {
+        using var privileged = new KernelTree();
+        using var helper = new FakeHelperHost(_tree.Files.Root)
+        {
+            LoadConfig = () => new HelperConfig([ReadProcessMemoryTask.Name], privileged.Root, () => throw new InvalidOperationException()),
+        };
         AddPool("gunicorn", 10, resident: 1_000, shared: 0);
-        SetProportionalPages(10, 150);
-        Assert.Equal(1_500, Collect(0)[0].ResidentBytes / PageSize);
+        SetProportionalPages(10, 150, privileged);
+
+        var program = Assert.Single(await _tree.MeasureAsync());
+        Assert.Equal((1_500, false), (program.ResidentBytes / PageSize, program.IsMemoryEstimated));
     }
 
     [Fact]
-    public void Pages_that_are_shared_after_a_fork_count_once_per_cgroup_without_privileges()
+    public async Task Without_privileges_the_estimate_counts_forked_pages_once_per_cgroup_and_is_marked()
     {
-        AddPool("gunicorn", 10, resident: 1_000, shared: 100);
-        foreach (var pid in Enumerable.Range(100, 10))
+        using var refusingHelper = new FakeHelperHost(_tree.Files.Root);
+        _tree.With(Enumerable.Range(100, 10).Select(pid => new FakeProcess(pid, "gunicorn")
         {
-            _tree.WithFile($"proc/{pid}/cgroup", $"0::/system.slice/{(pid < 109 ? "shop" : "cron")}.service\n");
-        }
-
-        _tree.WithFile("sys/fs/cgroup/system.slice/shop.service/memory.stat", $"anon {1_200 * PageSize}\nfile 1\n")
+            ResidentPages = 1_000,
+            SharedPages = 100,
+            Cgroup = pid < 109 ? "system.slice/gunicorn.service" : "system.slice/cron.service",
+        }));
+        _tree.Files.WithFile("sys/fs/cgroup/system.slice/gunicorn.service/memory.stat", $"anon {1_200 * PageSize}\nfile 1\n")
             .WithFile("sys/fs/cgroup/system.slice/cron.service/memory.stat", $"anon {50_000 * PageSize}\nfile 1\n");
-        Assert.Equal(1_200 + 900 + 100, Collect(0)[0].ResidentBytes / PageSize);
+
+        Assert.True(Assert.Single(await _tree.MeasureAsync()).IsMemoryEstimated);
+        Assert.Equal(new ProgramMemory((1_200 + 900 + 100) * PageSize, MemoryAccuracy.Estimated), _tree.Collector.MeasureMemory(0));
     }
 
     [Fact]
     public void An_estimate_does_not_exceed_the_anonymous_memory_of_the_machine()
     {
         AddPool("gunicorn", 10, resident: 1_000, shared: 100);
-        _tree.WithFile("proc/meminfo", $"MemTotal: 9999999 kB\nAnonPages: {2_000 * PageSize / 1024} kB\n");
-        Assert.Equal(2_100, Collect(0)[0].ResidentBytes / PageSize);
+        _tree.Files.WithFile("proc/meminfo", $"MemTotal: 9999999 kB\nAnonPages: {2_000 * PageSize / 1024} kB\n");
+        Assert.Equal(2_100, _tree.Collect()[0].ResidentBytes / PageSize);
     }
 
     [Fact]
-    public void A_measurement_is_reused_until_it_expires_or_the_pool_grows()
+    public async Task A_measurement_is_reused_until_it_expires_or_the_pool_grows()
     {
         AddPool("gunicorn", 10, resident: 1_000, shared: 0);
         SetProportionalPages(10, 150);
-        Collect(0);
+        await _tree.MeasureAsync();
         SetProportionalPages(10, 200);
-        Assert.Equal(1_500, Collect(1)[0].ResidentBytes / PageSize);
-        Assert.Equal(2_000, Collect(600)[0].ResidentBytes / PageSize);
+        Assert.Equal(1_500, (await _tree.MeasureAsync())[0].ResidentBytes / PageSize);
+        Assert.Equal(2_000, (await _tree.MeasureAsync(skippedTicks: 600))[0].ResidentBytes / PageSize);
 
         AddPool("gunicorn", 20, resident: 1_000, shared: 0);
         SetProportionalPages(20, 110);
-        _tree.WithFile("proc/loadavg", "0 0 0 1/1 120\n");
-        Assert.Equal(2_200, Collect(601)[0].ResidentBytes / PageSize);
+        Assert.True(_tree.Collect()[0].IsMemoryEstimated);
+        Assert.Equal(2_200, (await _tree.MeasureAsync())[0].ResidentBytes / PageSize);
     }
 
     [Fact]
-    public void CPU_usage_is_summed_and_the_PID_is_that_of_the_busiest_worker()
-    {
-        AddPool("nginx", 3, resident: 10, shared: 0);
-        Collect(0);
-        AddProcess(100, "nginx", 10, cpuTicks: 20);
-        AddProcess(101, "nginx", 10, cpuTicks: 50);
-        var program = Assert.Single(Collect(1));
-        Assert.Equal((101, 7_000), (program.Pid, program.CpuPermyriad));
-    }
-
-    [Fact]
-    public void The_memory_of_a_large_pool_is_extrapolated_from_some_of_its_workers()
+    public async Task The_memory_of_a_large_pool_is_extrapolated_from_some_of_its_workers_and_is_marked()
     {
         AddPool("php-fpm", 40, resident: 55_000, shared: 0);
         SetProportionalPages(40, 5_000);
 
-        Assert.Equal(40 * 5_000L * PageSize, Assert.Single(Collect(0)).ResidentBytes);
+        var program = Assert.Single(await _tree.MeasureAsync());
+        Assert.Equal((40 * 5_000L * PageSize, true), (program.ResidentBytes, program.IsMemoryEstimated));
     }
 
     [Fact]
-    public void The_scripts_of_one_interpreter_are_separate_programs()
+    public void A_service_is_one_row_without_the_PID_or_user_of_one_process()
     {
-        AddPool("python3", 3, resident: 10, shared: 0);
-        _tree.WithFile("proc/100/cmdline", "python3\0api.py\0")
-            .WithFile("proc/101/cmdline", "python3\0api.py\0")
-            .WithFile("proc/102/cmdline", "python3\0report.py\0");
-        Assert.Equal([("api.py", 2), ("report.py", 1)], Collect(0).Select(p => (p.Script, p.Count)));
+        var master = new FakeProcess(100, "nginx", "nginx: master process /usr/sbin/nginx");
+        var worker = new FakeProcess(101, "nginx", "nginx: worker process") { User = ProcessTree.WebServer, Parent = 100 };
+        _tree.With(master, worker).Collect();
+
+        var program = Assert.Single(_tree.With(master with { CpuTicks = 20 }, worker with { CpuTicks = 50 }).Collect());
+        Assert.Equal((0, "(system)", 2, 7_000), (program.Pid, program.User, program.Count, program.CpuPermyriad));
+        Assert.Equal(new ProgramId("nginx"), _tree.Collector.Programs[0].Id);
+    }
+
+    [Fact]
+    public void The_same_script_of_two_people_is_two_rows()
+    {
+        _tree.With(
+            new FakeProcess(100, "python3", "python3|train.py") { User = ProcessTree.Ann },
+            new FakeProcess(101, "python3", "python3|train.py") { User = ProcessTree.Chen, ResidentPages = 900 });
+
+        Assert.Equal([(101, "chen"), (100, "ann")], _tree.Collect().Select(p => (p.Pid, p.User)));
+        Assert.Equal(
+            [new("python3 train.py", "ann"), new("python3 train.py", "chen")], _tree.Collector.Programs.ToArray().Select(p => p.Id));
     }
 
     [Theory]
-    [InlineData("", 40)]
-    [InlineData("my app.py", 2)]
-    [InlineData("odd ×3", 1)]
-    [InlineData("×3", 7)]
-    public void A_block_keeps_the_script_and_the_count(string script, int count)
+    [InlineData("system.slice/docker-{0}.scope", "1001", "")]
+    [InlineData("user.slice/user-1002.slice/user@1002.service/user.slice/libpod-{0}.scope/container", "chen", "chen")]
+    [InlineData("user.slice/user-1002.slice/session-4.scope", "ann", "ann")]
+    public void The_user_ID_in_a_container_is_not_a_person_of_the_host(string cgroup, string user, string owner)
     {
-        var program = new ProcessSample(1, "python3", 2, 3, 4) { Script = script, Count = count };
+        _tree.With(new FakeProcess(100, "caddy") { User = ProcessTree.Ann, Cgroup = cgroup.Replace("{0}", new string('a', 64)) });
+
+        Assert.Equal(user, Assert.Single(_tree.Collect()).User);
+        Assert.Equal(owner, _tree.Collector.Programs[0].Id.User);
+    }
+
+    [Theory]
+    [InlineData("", 40, "", false)]
+    [InlineData("", 1, "ann", false)]
+    [InlineData("", 2, "", true)]
+    [InlineData("my app.py", 2, "(system)", true)]
+    [InlineData("odd ×3", 1, "jörg ×2", false)]
+    [InlineData("×3", 7, "ann", true)]
+    public void A_block_keeps_the_script_the_count_and_the_user(string script, int count, string user, bool estimated)
+    {
+        var program = new ProcessSample(1, "perl", 2, 3, 4) { Script = script, Count = count, User = user, IsMemoryEstimated = estimated };
         var block = SampleBlock.Encode(new MetricSchema([SystemMetrics.ProcessCount]), [new Sample(1_000, [1], [program])]);
         Assert.Equal(program, SampleBlock.Open(block).ReadProcesses()[0][0]);
+        Assert.Equal(program, ProcessSample.FromProto(program.ToProto()));
     }
 
-    public void Dispose()
-    {
-        _collector.Dispose();
-        _tree.Dispose();
-    }
+    public void Dispose() => _tree.Dispose();
 
-    private ImmutableArray<ProcessSample> Collect(long tick)
-    {
-        _collector.Read(new CollectorTick(tick, TimeSpan.FromSeconds(1)));
-        return _collector.GetTopProcesses();
-    }
+    private void AddPool(string name, int count, int resident, int shared) => _tree.With(
+        Enumerable.Range(100, count).Select(pid => new FakeProcess(pid, name) { ResidentPages = resident, SharedPages = shared }));
 
-    private void AddPool(string name, int count, int resident, int shared)
+    private void AddLargerPrograms() =>
+        _tree.With(Enumerable.Range(1, 8).Select(pid => new FakeProcess(pid, $"app{pid}") { ResidentPages = 2_000 }));
+
+    private void SetProportionalPages(int count, int pages, KernelTree? files = null)
     {
         foreach (var pid in Enumerable.Range(100, count))
         {
-            AddProcess(pid, name, resident, shared);
-        }
-    }
-
-    private void AddProcess(int pid, string name, int resident, int shared = 0, int cpuTicks = 0) => _tree
-        .WithFile($"proc/{pid}/stat", $"{pid} ({name}) S 1 7 7 0 -1 0 1 2 3 4 {cpuTicks} 0 5 6 20 0 1 0 98765 123456789 {resident} 0\n")
-        .WithFile($"proc/{pid}/statm", $"90000 {resident} {shared} 1 0 2 0\n");
-
-    private void SetProportionalPages(int count, int pages)
-    {
-        foreach (var pid in Enumerable.Range(100, count))
-        {
-            _tree.WithFile($"proc/{pid}/smaps_rollup", $"Rss: 999999 kB\nPss: {pages * PageSize / 1024} kB\n");
+            (files ?? _tree.Files).WithFile($"proc/{pid}/smaps_rollup", $"Rss: 999999 kB\nPss:    {pages * PageSize / 1024} kB\n");
         }
     }
 }

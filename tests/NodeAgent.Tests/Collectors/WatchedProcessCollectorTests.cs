@@ -3,9 +3,9 @@ namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 [LinuxOnly]
 public sealed class WatchedProcessCollectorTests : IDisposable
 {
-    private readonly string _procRoot = Directory.CreateTempSubdirectory("watched-").FullName;
+    private readonly ProcessTree _tree = new();
 
-    public void Dispose() => Directory.Delete(_procRoot, recursive: true);
+    public void Dispose() => _tree.Dispose();
 
     [Theory]
     [InlineData("python3 advertiseserver.py", "python3|advertiseserver.py", true)]
@@ -47,55 +47,50 @@ public sealed class WatchedProcessCollectorTests : IDisposable
     public void Matches_a_main_class_after_a_very_long_class_path()
     {
         var jars = string.Join(':', Enumerable.Range(0, 10_000).Select(n => $"/opt/libs/{n}.jar"));
-        WriteProcess(7, $"/usr/bin/java\0-cp\0{jars}\0org.example.Server\0start\0");
-        var watched = new WatchList();
-        watched.Update(["org.example.Server start"], []);
-        using var collector = new WatchedProcessCollector(_procRoot, watched);
-        collector.Read(new CollectorTick(0, TimeSpan.Zero));
-        Assert.Equal([1], ReadValues(collector));
+        _tree.With(new FakeProcess(7, "java", $"/usr/bin/java|-cp|{jars}|org.example.Server|start"));
+        _tree.Watched.Update(["org.example.Server start"], []);
+        Assert.Equal([1], ReadValues(new WatchedProcessCollector(_tree.Collector, _tree.Watched)));
     }
 
     [Fact]
     public void Reports_one_series_per_watched_command()
     {
-        WriteProcess(1, "/sbin/init\0");
-        WriteProcess(20, "python3\0advertiseserver.py\0");
-        WriteProcess(21, "python3\0advertiseserver.py\0");
-        var watched = new WatchList();
-        using var collector = new WatchedProcessCollector(_procRoot, watched);
-        collector.Read(new CollectorTick(0, TimeSpan.Zero));
-        Assert.Empty(collector.Descriptors);
+        var server = new FakeProcess(20, "python3", "python3|advertiseserver.py");
+        _tree.With(new FakeProcess(1, "systemd"), server, server with { Pid = 21 });
+        using var collector = new WatchedProcessCollector(_tree.Collector, _tree.Watched);
+        Assert.Empty(ReadValues(collector));
 
-        watched.Update(["python3 advertiseserver.py", "missing"], []);
-        collector.Read(new CollectorTick(1, TimeSpan.FromSeconds(1)));
-        Assert.Equal(["python3 advertiseserver.py", "missing"], collector.Descriptors.Select(d => d.Attribute("command")));
+        _tree.Watched.Update(["python3 advertiseserver.py", "missing"], []);
         Assert.Equal([2, 0], ReadValues(collector));
+        Assert.Equal(["python3 advertiseserver.py", "missing"], collector.Descriptors.Select(d => d.Attribute("command")));
 
-        Directory.Delete(Path.Combine(_procRoot, "21"), recursive: true);
-        collector.Read(new CollectorTick(2, TimeSpan.FromSeconds(1)));
+        _tree.Remove(21);
         Assert.Equal([1, 0], ReadValues(collector));
 
-        // A new process is not detected until the next full scan.
-        WriteProcess(22, "missing\0");
-        collector.Read(new CollectorTick(3, TimeSpan.FromSeconds(1)));
-        Assert.Equal([1, 0], ReadValues(collector));
-        collector.Read(new CollectorTick(5, TimeSpan.FromSeconds(1)));
+        _tree.With(new FakeProcess(22, "missing"));
         Assert.Equal([1, 1], ReadValues(collector));
+    }
+
+    [Theory]
+    [InlineData("node shop/index.js", "node|/srv/shop/releases/41/index.js", 1)]
+    [InlineData("node shop/index.js", "node|/srv/blog/index.js", 0)]
+    [InlineData("php-fpm", "php-fpm: master process (/etc/php/8.2/fpm/php-fpm.conf)", 1)]
+    [InlineData("nginx", "nginx: worker process", 0)]
+    [InlineData("sshd", "sshd: ann [priv]", 0)]
+    public void The_name_of_a_program_matches_it_but_not_the_workers_that_outlive_it(string pattern, string commandLine, int count)
+    {
+        _tree.With(new FakeProcess(7, "thread", commandLine)).Watched.Update([pattern], []);
+        Assert.Equal([count], ReadValues(new WatchedProcessCollector(_tree.Collector, _tree.Watched)));
     }
 
     private static ProcessCommandLine ParseCommandLine(string commandLine) =>
         ProcessCommandLine.Parse(Encoding.UTF8.GetBytes(commandLine.Replace('|', '\0') + "\0"));
 
-    private static long[] ReadValues(WatchedProcessCollector collector)
+    private long[] ReadValues(WatchedProcessCollector collector)
     {
+        _tree.Collect(collector);
         var values = new long[collector.Descriptors.Length];
         collector.Write(values);
         return values;
-    }
-
-    private void WriteProcess(int pid, string cmdline)
-    {
-        Directory.CreateDirectory(Path.Combine(_procRoot, $"{pid}"));
-        File.WriteAllText(Path.Combine(_procRoot, $"{pid}", "cmdline"), cmdline);
     }
 }

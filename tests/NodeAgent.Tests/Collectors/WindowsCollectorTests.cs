@@ -221,7 +221,7 @@ public sealed class WindowsCollectorTests
         _windows.CommandLines[64] = @"C:\Python\python.exe -u C:\shop\Main.py secret";
         var list = (ProcessList)CreateMachine().CreateProcessTable().CreateSnapshot(TimeProvider.System);
         Assert.Equal(8, list.Total);
-        Assert.Equal(("explorer.exe Main.py", "anna"), list.Processes.Where(p => p.Pid == 64).Select(p => (p.Name, p.User)).Single());
+        Assert.Equal(("explorer.exe shop/Main.py", "anna"), list.Processes.Where(p => p.Pid == 64).Select(p => (p.Name, p.User)).Single());
     }
 
     [Fact]

@@ -22,6 +22,9 @@ internal sealed class CgroupTree(string sysPath)
     /// </summary>
     private string ListingHierarchy { get; } = Directory.Exists($"{sysPath}/fs/cgroup/systemd") ? "systemd" : "memory";
 
+    /// <summary>Gets the text that precedes the path of that hierarchy in /proc/PID/cgroup.</summary>
+    public ReadOnlySpan<byte> ProcessLinePrefix => IsV2 ? "0::/"u8 : ListingHierarchy == "systemd" ? ":name=systemd:/"u8 : ":memory:/"u8;
+
     /// <summary>Returns the cgroup directory that contains the process list.</summary>
     public string GetDirectory(string path) => GetDirectory(path, ListingHierarchy);
 

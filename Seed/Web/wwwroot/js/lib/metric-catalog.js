@@ -25,6 +25,7 @@ export const FLAG_METRICS = new Set([
   'mysql.replication.stopped',
   'postgresql.archive.failed',
   'postgresql.replication.link_down',
+  'program.memory.estimated',
   'rabbitmq.alarm',
   'redis.cluster.failed',
   'redis.persistence.failed',

@@ -1,12 +1,11 @@
-using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 using ClusterMonitor.NodeAgent.Collectors.Programs;
 
-namespace ClusterMonitor.NodeAgent.Collectors.Linux;
+namespace ClusterMonitor.NodeAgent.Collectors.Linux.Processes;
 
 /// <summary>
 /// Collects the process count and the top programs by CPU and memory from /proc/PID/stat, using <see cref="ProcessScanner"/>.
 /// </summary>
-internal sealed class ProcessCollector : ICollector, IProcessSource, IProgramSource
+internal sealed class ProcessCollector(ProcessSources sources, WatchList watched) : ICollector, IProcessSource, IProgramSource
 {
     // CPU times in /proc are in units of USER_HZ, which is 100 on all architectures that .NET supports.
     private const int ClockTicksPerSecond = 100;
@@ -19,18 +18,10 @@ internal sealed class ProcessCollector : ICollector, IProcessSource, IProgramSou
     // processes.
     private const int ProcessCountPerBackoffStep = 10_000;
 
-    private readonly ProcessScanner _scanner;
-    private readonly ProgramTable _programs;
-    private TimeSpan _lastScanInterval;
+    private readonly ProgramTable _programs = new(sources);
     private TimeSpan _elapsedSinceScan;
     private long _nextScanTick;
     private ImmutableArray<ProcessSample> _top = [];
-
-    public ProcessCollector(string procPath, string sysPath)
-    {
-        _scanner = new ProcessScanner(procPath, Math.Min(MaxOpenFiles, NativeMethods.GetMaxOpenFiles() / 2));
-        _programs = new ProgramTable(_scanner, new ProgramMemoryReader(procPath, new CgroupTree(sysPath), _scanner));
-    }
 
     public string Name => "process";
 
@@ -38,7 +29,18 @@ internal sealed class ProcessCollector : ICollector, IProcessSource, IProgramSou
 
     public long LastReadTick { get; private set; } = -1;
 
-    public ReadOnlySpan<ProcessSample> Programs => _programs.Samples;
+    public ProcessScanner Scanner { get; } = sources.CreateScanner(Math.Min(MaxOpenFiles, NativeMethods.GetMaxOpenFiles() / 2));
+
+    public ReadOnlySpan<ProgramReading> Programs => _programs.Readings;
+
+    public IEnumerable<(string Former, string Current)> RenamedPrograms => Scanner.Processes.ToArray()
+        .Where(process => process.Identity.FormerName.Length > 0 && process.Identity.FormerName != process.Name.Text)
+        .Select(process => (process.Identity.FormerName, process.Name.Text));
+
+    public string? HiddenReason => Scanner.HiddenReason;
+
+    /// <inheritdoc cref="PoolMeasurer.Completion"/>
+    public Task MeasurementCompletion => _programs.MeasurementCompletion;
 
     /// <summary>Converts the clock ticks used during an interval to CPU usage in units of 1/10000 of a core.</summary>
     public static int ToCpuPermyriad(long ticks, TimeSpan elapsed) =>
@@ -49,23 +51,25 @@ internal sealed class ProcessCollector : ICollector, IProcessSource, IProgramSou
     public void Read(in CollectorTick tick)
     {
         _elapsedSinceScan += tick.Elapsed;
-        if (tick.Number >= _nextScanTick)
+        Scanner.Identifier.NextPatterns = watched.Commands;
+        if (tick.Number >= _nextScanTick && Scanner.Scan())
         {
-            _scanner.Scan();
-            _lastScanInterval = _elapsedSinceScan;
+            sources.Users.Refresh();
+            _programs.Update(Scanner, tick.Number, _elapsedSinceScan);
             _elapsedSinceScan = TimeSpan.Zero;
-            _nextScanTick = tick.Number + 1 + (_scanner.Count / ProcessCountPerBackoffStep);
+            _nextScanTick = tick.Number + 1 + (Scanner.Processes.Length / ProcessCountPerBackoffStep);
+            _top = _programs.GetTop(tick.Number);
         }
 
-        _top = _programs.GetTop(tick.Number, _lastScanInterval);
         LastReadTick = tick.Number;
     }
 
-    public void Write(Span<long> values) => values[0] = _scanner.Count;
+    public void Write(Span<long> values) =>
+        values[0] = Scanner is { HasScanned: true, HiddenReason: null } ? Scanner.Processes.Length : MetricValue.Missing;
 
     public ImmutableArray<ProcessSample> GetTopProcesses() => _top;
 
-    public long MeasureMemory(int index) => _programs.MeasureMemory(index, LastReadTick, _lastScanInterval);
+    public ProgramMemory MeasureMemory(int index) => _programs.MeasureMemory(index, LastReadTick);
 
-    public void Dispose() => _scanner.Dispose();
+    public void Dispose() => Scanner.Dispose();
 }

@@ -1,0 +1,77 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Linux.Processes;
+
+/// <summary>Counts the processes that match the patterns of process rules, from the scan of <see cref="ProcessCollector"/>.</summary>
+internal sealed class WatchedProcessCollector(ProcessCollector source, WatchList watched) : ICollector
+{
+    private ImmutableArray<string> _patterns = [];
+    private IReadOnlyList<CollectorError> _watchErrors = [];
+    private long[] _counts = [];
+
+    public string Name => "watched-process";
+
+    public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
+
+    public IReadOnlyList<CollectorError> Errors { get; private set; } = [];
+
+    /// <summary>Returns the number of matching processes, or null if there is none but a process that cannot be read may match.</summary>
+    /// <param name="index">The index in <see cref="ProcessIdentifier.Patterns"/>.</param>
+    public static int? Count(ProcessScanner scanner, int index)
+    {
+        var count = 0;
+        var isUncertain = scanner is not { HasScanned: true, HiddenReason: null };
+        foreach (var process in scanner.Processes)
+        {
+            if (process.Identity.Matches is not { } matches)
+            {
+                isUncertain |= MayMatch(scanner.Identifier.Patterns[index], process);
+            }
+            else if ((matches & (1UL << index)) != 0 && process.Stat.State != 'Z')
+            {
+                count++;
+            }
+        }
+
+        return count == 0 && isUncertain ? null : count;
+    }
+
+    public void Read(in CollectorTick tick)
+    {
+        if (source.LastReadTick != tick.Number && !watched.Commands.IsEmpty)
+        {
+            throw new IOException("the process list is unavailable");
+        }
+
+        var hasChanged = _patterns != source.Scanner.Identifier.Patterns;
+        if (hasChanged)
+        {
+            _patterns = source.Scanner.Identifier.Patterns;
+            _counts = new long[_patterns.Length];
+            Descriptors = [.. _patterns.Select(SystemMetrics.DescribeWatchedProcess)];
+        }
+
+        for (var i = 0; i < _patterns.Length; i++)
+        {
+            var count = Count(source.Scanner, i) ?? MetricValue.Missing;
+            hasChanged |= (count == MetricValue.Missing) != (_counts[i] == MetricValue.Missing);
+            _counts[i] = count;
+        }
+
+        if (hasChanged || _watchErrors != watched.Errors)
+        {
+            _watchErrors = watched.Errors;
+            var reason = source.HiddenReason ?? "a process that may match hangs, so its command line cannot be read";
+            var unknown = _patterns.Where((_, i) => _counts[i] == MetricValue.Missing);
+            Errors = [.. unknown.Select(pattern => new CollectorError($"process {pattern}", reason)), .. _watchErrors];
+        }
+    }
+
+    public void Write(Span<long> values) => _counts.CopyTo(values);
+
+    /// <summary>Judges by the thread name, so that an unrelated process that hangs does not hide an outage.</summary>
+    private static bool MayMatch(string pattern, TrackedProcess process)
+    {
+        var name = process.Stat.Name.ToString();
+        return pattern.Contains(name, StringComparison.Ordinal) || pattern.Contains('*') || pattern == process.Name.Text
+            || name.EndsWith("MainThread", StringComparison.Ordinal) || Interpreter.Find(name) is not null;
+    }
+}
