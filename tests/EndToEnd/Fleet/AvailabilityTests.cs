@@ -31,7 +31,7 @@ public sealed class AvailabilityTests
 
         // An agent that is short of CPU time is joining or suspect until its first sample. NodeStateMachineTests covers these timeouts.
         var statesSinceDown = (await fleet.GetStateHistoryAsync("b")).SkipWhile(state => state != "down");
-        Assert.Equal(["down", "up"], statesSinceDown.Where(state => state is not ("joining" or "suspect")).Take(2));
+        Assert.Equal(["down", "up"], statesSinceDown.Where(state => state is not ("joining" or "suspect")));
         Assert.DoesNotContain("down", await fleet.GetStateHistoryAsync("a"));
     }
 
