@@ -132,6 +132,8 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d82", typeof(WorkloadsQuery), () => WorkloadsQuery.Parser),
         ("d83", typeof(WorkloadList), () => WorkloadList.Parser),
         ("d84", typeof(ReportJob), () => ReportJob.Parser),
+        ("d580", typeof(FleetProcessesQuery), () => FleetProcessesQuery.Parser),
+        ("d581", typeof(FleetProcessList), () => FleetProcessList.Parser),
 
         // Node action requests and their journal event
         ("d320", typeof(LogSearch), () => LogSearch.Parser),

@@ -44,6 +44,7 @@ internal readonly struct BusyWorkloadDto(BusyWorkload workload)
 {
     public string Kind => workload.Kind;
     public string Name => workload.Name;
+    public string? User => Json.NullIfEmpty(workload.User);
     public string Text => workload.Text;
     public DateTimeOffset? Since => Json.ToTimestamp(workload.SinceMs);
 }

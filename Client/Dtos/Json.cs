@@ -78,6 +78,7 @@ internal static class Json
 [JsonSerializable(typeof(BacktestDto))]
 [JsonSerializable(typeof(KubernetesDto))]
 [JsonSerializable(typeof(WorkloadsDto))]
+[JsonSerializable(typeof(ProcessListDto))]
 [JsonSerializable(typeof(ApplicationsDto))]
 [JsonSerializable(typeof(IEnumerable<EventDto>))]
 [JsonSerializable(typeof(IEnumerable<CorrectionDto>))]

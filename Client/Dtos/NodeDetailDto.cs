@@ -71,16 +71,19 @@ internal readonly struct OutageDto(OutageSpan outage)
 
 internal readonly struct ProcessDto(ProcessEntry process)
 {
-    public int Pid => process.Pid;
+    public int? Pid => ProcessFormatter.GetPid(process.Pid, process.Count);
     public string Name => process.Name;
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Script => Json.NullIfEmpty(process.Script);
 
     /// <summary>Gets the number of processes that the values are summed over, or null for a single process.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? Count => process.Count > 1 ? process.Count : null;
+    public string? User => Json.NullIfEmpty(process.User);
 
     /// <summary>Gets the CPU usage, in cores.</summary>
     public double Cpu => process.CpuPermyriad / 10_000.0;
     public long MemoryBytes => process.ResidentBytes;
+    public bool MemoryEstimated => process.IsMemoryEstimated;
+    public string ExplorerMetric => ProcessFormatter.GetExplorerMetric(process.Name, process.Script, process.User, isPerson: false);
 }
 
 /// <summary>A metric and its latest value. For a counter, the value is the rate and the total is reported separately.</summary>

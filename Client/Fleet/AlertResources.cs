@@ -15,7 +15,7 @@ internal static class AlertResources
     public static AlertResource Get(string metric, IReadOnlyDictionary<string, string> attributes) => metric.Split('.') switch
     {
         ["system", "memory" or "paging", ..] or ["system", "linux", "memory", ..] => AlertResource.Memory,
-        ["program", "memory", ..] => AlertResource.Memory,
+        ["program" or "user", "memory", ..] => AlertResource.Memory,
         ["system", "linux", "psi", ..] when attributes.GetValueOrDefault("resource") == "memory" => AlertResource.Memory,
         ["system", "linux", "psi", ..] when attributes.GetValueOrDefault("resource") == "io" => AlertResource.Disk,
         ["system", "disk", ..] when attributes.GetValueOrDefault("direction") != "read" => AlertResource.Disk,

@@ -36,7 +36,7 @@ public static class CommandCatalog
         new(Monitoring, "event", "List events and mark deployments"),
         new(Monitoring, "log", "Search node logs"),
         new(Monitoring, "application", "Show applications and manage scrape targets"),
-        new(Monitoring, "process", "List the processes of a node"),
+        new(Monitoring, "process", "List processes by node and user"),
         new(Monitoring, "container", "List containers"),
         new(Monitoring, "unit", "List systemd units"),
         new(Monitoring, "job", "List scheduled jobs"),

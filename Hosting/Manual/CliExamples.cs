@@ -25,6 +25,7 @@ internal static class CliExamples
         Create("node list --at 20:15", "Show the state of all nodes at a specific point in time"),
         Create("node show web-1", "Show the state, alerts and file systems of a node"),
         Create("process list web-1 --sort memory", "Show which processes use the most memory"),
+        Create("process list --user ann --at 2h", "Show what a user ran on any node two hours ago"),
         Create("metric list disk", "Find the names of the disk metrics"),
         Create("node changes web-1 --at 20:15", "Show changes on a node in the ten minutes before the specified time"),
         Create("node action web-1", "List the actions that a node allows"),

@@ -27,8 +27,8 @@ public sealed class CommandOutput(ProgramContext context, bool isWide = false)
     /// <summary>Gets the width that the output must fit, or null if there is no limit.</summary>
     public int? Width => IsFitted ? context.GetTerminalSize().Columns : null;
 
-    /// <summary>Gets the number of lines that still fit on the screen together with the hint and the next prompt.</summary>
-    public int RemainingLines => IsFitted ? context.GetTerminalSize().Rows - _lineCount - 2 : int.MaxValue;
+    /// <summary>Gets the number of lines that still fit on the screen together with the warnings, the hint and the next prompt.</summary>
+    public int RemainingLines => IsFitted ? context.GetTerminalSize().Rows - _lineCount - _warningLines.Count - 2 : int.MaxValue;
 
     private bool IsFitted => IsTerminal && !isWide;
 
@@ -53,7 +53,9 @@ public sealed class CommandOutput(ProgramContext context, bool isWide = false)
     /// <summary>Writes the first rows of a table, followed by the number of all rows.</summary>
     /// <param name="maxLines">The number of lines that the table may use. At least one row is shown.</param>
     /// <param name="noun">The plural noun for the rows.</param>
-    public void WriteTopRows(IReadOnlyList<OutputColumn> columns, IReadOnlyList<string[]> rows, int maxLines, string noun)
+    /// <param name="omittedCount">The number of further rows, which the caller has not received.</param>
+    public void WriteTopRows(
+        IReadOnlyList<OutputColumn> columns, IReadOnlyList<string[]> rows, int maxLines, string noun, int omittedCount = 0)
     {
         if (rows.Count == 0)
         {
@@ -61,19 +63,21 @@ public sealed class CommandOutput(ProgramContext context, bool isWide = false)
             return;
         }
 
+        var total = rows.Count + omittedCount;
+
         // A row can take more than one line.
         var count = Math.Min(rows.Count, Math.Max(1, maxLines));
         var table = Format(new OutputTable(columns, rows.Take(count)));
-        while (count > 1 && table.Lines.Count + (count < rows.Count ? 1 : 0) > maxLines)
+        while (count > 1 && table.Lines.Count + (count < total ? 1 : 0) > maxLines)
         {
             table = Format(new OutputTable(columns, rows.Take(--count)));
         }
 
         Write(table);
-        if (count < rows.Count)
+        if (count < total)
         {
-            WriteLine(string.Create(CultureInfo.InvariantCulture, $"{count} of {rows.Count} {noun}"));
-            _isIncomplete = true;
+            WriteLine(string.Create(CultureInfo.InvariantCulture, $"{count} of {total} {noun}"));
+            _isIncomplete |= count < rows.Count;
         }
     }
 

@@ -17,7 +17,7 @@ internal static class DescriptorCache
     public static MetricDescriptor Share(MetricDescriptor descriptor)
     {
         // Program names keep changing, and would displace the descriptors that hosts have in common.
-        if (ProgramMetrics.IsProgramMetric(descriptor.Name))
+        if (ProgramMetrics.IsProgramMetric(descriptor.Name) || descriptor.Name == ProgramMetrics.MemoryEstimated)
         {
             return descriptor;
         }

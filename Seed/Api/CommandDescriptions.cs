@@ -112,7 +112,7 @@ internal static class CommandDescriptions
         ReportJob r => new("job.report", r.Job),
         SeedListQuery or AnnounceAddress => new("seed.list", ""),
         DashboardHello or FleetPull or FleetAtQuery => new("node.list", ""),
-        NodeQuery or ApplicationSeriesQuery or ProcessesQuery or ChangesQuery => new("node.read", ""),
+        NodeQuery or ApplicationSeriesQuery or ProcessesQuery or FleetProcessesQuery or ChangesQuery => new("node.read", ""),
         DiskUsageQuery => new("disk.read", ""),
         PromQLRequest or PromQLNextPart => new("history.read", ""),
         HistoryQuery or HistoryOpen or HistoryNext or HistoryStop or TopQuery or ReplayQuery => new("history.read", ""),

@@ -6,6 +6,8 @@ namespace ClusterMonitor.Seed.Api;
 /// <summary>Returns the current processes of a node, or its busiest processes at a past point in time.</summary>
 internal sealed class ProcessQueryHandler : ReceiveActor
 {
+    public const string NoDataText = "no process data is stored for the requested time";
+
     /// <summary>The timeout must be long enough for the first request, for which the agent takes two samples 500 ms apart.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(4);
 
@@ -15,7 +17,8 @@ internal sealed class ProcessQueryHandler : ReceiveActor
         response.PipeTo(Sender, Self, failure: e => new QueryRefused { Text = $"failed to read processes: {e.Message}" });
     });
 
-    private static async Task<IMessage> QueryAgentAsync(IActorRef nodes, string nodeId)
+    /// <returns><see cref="ProcessList"/> or <see cref="QueryRefused"/>.</returns>
+    public static async Task<IMessage> QueryAgentAsync(IActorRef nodes, string nodeId)
     {
         try
         {
@@ -28,12 +31,14 @@ internal sealed class ProcessQueryHandler : ReceiveActor
         }
     }
 
+    /// <summary>Returns the stored top processes by node ID. Nodes without a sample at that time are omitted.</summary>
+    public static Task<IReadOnlyDictionary<string, ProcessList>> ReadStoredAsync(
+        INodeHistory history, IReadOnlyCollection<string> nodeIds, long timeMs) => history.ReadManyAsync(
+            nodeIds, timeMs - PointInTimeReader.MaxSampleAgeMs, timeMs + 1, node => node.GetProcessesAt(timeMs, CancellationToken.None));
+
     private static async Task<IMessage> QueryHistoryAsync(INodeHistory history, ProcessesQuery query)
     {
-        var results = await history.ReadManyAsync(
-            [query.Node], query.TimeMs - PointInTimeReader.MaxSampleAgeMs, query.TimeMs + 1,
-            reader => reader.GetProcessesAt(query.TimeMs, CancellationToken.None)).ConfigureAwait(false);
-        return results.Values.FirstOrDefault() as IMessage
-            ?? new QueryRefused { Text = "no process data is stored for the requested time" };
+        var results = await ReadStoredAsync(history, [query.Node], query.TimeMs).ConfigureAwait(false);
+        return results.Values.FirstOrDefault() as IMessage ?? new QueryRefused { Text = NoDataText };
     }
 }

@@ -32,6 +32,7 @@ internal static class RequestCatalog
         Query<ListRetiredNodes>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
         Query<ChangesQuery>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
         Query<ProcessesQuery>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
+        Query<FleetProcessesQuery>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
         Query<WorkloadsQuery>(Read, RequestTarget.Workloads, NodeScopeRules.ApplyAsync),
         Query<AlertsPull>(Read, RequestTarget.Alerts, AlertScopeRules.ApplyAsync),
         Query<AlertsQuery>(Read, RequestTarget.Alerts, AlertScopeRules.ApplyAsync),

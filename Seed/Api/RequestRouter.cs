@@ -94,6 +94,12 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         Receive<RemoveNodes>(membership.Forward);
         Receive<ListRetiredNodes>(membership.Forward);
         RouteByNode<ProcessesQuery>(q => q.Node, (q, id) => q.Node = id, processes);
+        var fleetProcesses = new FleetProcessReader(nodes, membership, history, dependencies.Clock);
+        Receive<FleetProcessesQuery>(q =>
+        {
+            RecordViewerActivity();
+            fleetProcesses.ReadAsync(q).PipeTo(Sender, Self, failure: e => ReadFailure.ToRefusal("failed to list processes", e));
+        });
         var actionDependencies = new ActionDependencies(nodes, dependencies.Fleet, dependencies.Alerts, dependencies.Clock);
         var actions = Context.ActorOf(Props.Create(() => new ActionCoordinator(actionDependencies)), "actions");
         Receive<ActionRecord>(actions.Forward);

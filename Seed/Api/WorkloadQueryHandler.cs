@@ -3,6 +3,7 @@ using ClusterMonitor.Seed.ControlPlane.Auth;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Fleet.Nodes;
 using ClusterMonitor.Seed.History.Query;
+using static ClusterMonitor.Seed.Api.QueriedNodes;
 
 namespace ClusterMonitor.Seed.Api;
 
@@ -83,13 +84,6 @@ internal sealed class WorkloadQueryHandler : ReceiveActor, IWithTimers
     private static FleetNode? FindNode(IEnumerable<FleetNode> nodes, string nameOrId) =>
         nodes.FirstOrDefault(n => n.NodeId == nameOrId)
             ?? nodes.FirstOrDefault(n => GetNodeName(n).Equals(nameOrId, StringComparison.OrdinalIgnoreCase));
-
-    private static QueryRefused CreateNodeNotFound(string node) => new()
-    {
-        Reason = QueryRefusal.UnknownNode,
-        Text = $"node \"{node}\" not found",
-        Hint = "run `clustermonitor node list` to list nodes",
-    };
 
     private async Task<IReadOnlyList<FleetNode>> GetNodesAsync() =>
         await _membership.Ask<object>(new FleetStatusQuery(NowMs), RequestTimeout).ConfigureAwait(false) is FleetStatus fleet
@@ -176,15 +170,8 @@ internal sealed class WorkloadQueryHandler : ReceiveActor, IWithTimers
         return KubernetesListMerger.Merge([.. await live.ConfigureAwait(false), .. stale], query.Namespace, MaxWorkloads, NowMs);
     }
 
-    private static bool HasAgent(FleetNode node) => !DeviceNode.IsDeviceId(node.NodeId);
-
-    private static bool IsReporting(FleetNode node) =>
-        node.Status.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect;
-
     private static bool IsDown(FleetNode node) =>
         node.Status.State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
-
-    private static string GetNodeName(FleetNode node) => node.Identity?.Name ?? node.NodeId;
 
     private WorkloadList MergeResponses(IMessage[] responses, WorkloadKind kind)
     {

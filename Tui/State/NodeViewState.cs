@@ -56,6 +56,9 @@ internal sealed class NodeViewState
     /// <summary>The maximum process count seen so far. Keeps the layout stable when the count varies between samples.</summary>
     public int MaxProcessCount => Math.Max(_maxLiveProcessCount, Processes.Count);
 
+    /// <summary>The order of the top processes that the user has chosen, or null if it depends on the node's alerts.</summary>
+    public bool? SortsProcessesByMemory { get; set; }
+
     public PoolCharts Pools { get; } = new();
 
     public string Error { get; set; } = "";
@@ -295,18 +298,7 @@ internal sealed class NodeViewState
     {
         if (id == Id)
         {
-            _historicalProcesses = response is ProcessList list
-                ? [.. list.Processes.Select(p => new ProcessEntry
-                {
-                    Pid = p.Pid,
-                    Name = p.Name,
-                    Script = p.Script,
-                    Count = p.Count,
-                    CpuPermyriad = p.CpuPermyriad,
-                    ResidentBytes = p.ResidentBytes,
-                    Threads = p.Threads,
-                })]
-                : [];
+            _historicalProcesses = response is ProcessList list ? ProcessEntries.From(list) : [];
         }
     }
 

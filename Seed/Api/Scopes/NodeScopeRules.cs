@@ -69,6 +69,9 @@ internal static class NodeScopeRules
     public static Task<IMessage> ApplyAsync(ProcessesQuery query, ScopeContext context) =>
         context.WithNodeAsync(query.Node, id => context.SendAsync(new ProcessesQuery(query) { Node = id }));
 
+    public static Task<IMessage> ApplyAsync(FleetProcessesQuery query, ScopeContext context) =>
+        context.SendAsync(new FleetProcessesQuery(query) { Scope = context.Resolved });
+
     public static Task<IMessage> ApplyAsync(WorkloadsQuery query, ScopeContext context) =>
         context.SendAsync(new WorkloadsQuery(query) { Scope = context.Resolved });
 

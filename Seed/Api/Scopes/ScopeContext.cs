@@ -24,7 +24,7 @@ internal sealed class ScopeContext
         ControlPlane.Auth.Scope scope, IMessage request, Func<IMessage, Task<IMessage>> send, Func<ScopeContext, Task<IMessage>> execute)
     {
         var readsHistory = request is ListRetiredNodes or NodeQuery or HistoryQuery or ProcessesQuery or PromQLRequest or BoardQuery
-            or EventsQuery or FleetAtQuery or TopQuery or ReportQuery or AlertsQuery or NodeEventsQuery;
+            or EventsQuery or FleetAtQuery or TopQuery or ReportQuery or AlertsQuery or NodeEventsQuery or FleetProcessesQuery;
         var query = new ScopeQuery { Nodes = { scope.Nodes }, Checks = { scope.Checks }, IncludeRetired = readsHistory };
         var response = await send(query).ConfigureAwait(false);
         return response is ResolvedScope resolved ? await execute(new ScopeContext(scope, resolved, send)).ConfigureAwait(false) : response;

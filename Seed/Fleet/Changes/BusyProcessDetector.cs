@@ -3,7 +3,7 @@ namespace ClusterMonitor.Seed.Fleet.Changes;
 /// <param name="IsStillBusy">Whether the process was busy in one of the last two steps, of which the last can be almost empty.</param>
 internal sealed record BusyProcess(BusyWorkload Workload, bool IsStillBusy);
 
-/// <summary>Finds the processes that became busy. Processes are grouped by name, so a restarted worker does not count as new.</summary>
+/// <summary>Finds the programs that became busy. Process IDs are ignored, so a restarted worker does not count as new.</summary>
 internal static class BusyProcessDetector
 {
     /// <summary>Shorter than the baseline of metrics, because processes have no rollups and are decoded from raw samples.</summary>
@@ -22,25 +22,20 @@ internal static class BusyProcessDetector
     {
         const int WindowStart = (int)(BaselineMs / StepMs);
         var sampleCounts = new int[WindowStart + ((toMs - fromMs) / StepMs) + 1];
-        var usageByName = new Dictionary<string, Dictionary<int, double>>(StringComparer.Ordinal);
-        var scriptUsage = new Dictionary<(string Name, string Script), long>();
+        var usageByProgram = new Dictionary<ProgramKey, Dictionary<int, double>>();
         foreach (var (timeMs, processes) in runs.SelectMany(run => run.Times.Zip(run.Processes)))
         {
             var step = (int)((timeMs - fromMs + BaselineMs) / StepMs);
             sampleCounts[step]++;
             foreach (var process in processes)
             {
-                if (!usageByName.TryGetValue(process.Name, out var usage))
+                var program = ProgramKey.From(process);
+                if (!usageByProgram.TryGetValue(program, out var usage))
                 {
-                    usageByName.Add(process.Name, usage = []);
+                    usageByProgram.Add(program, usage = []);
                 }
 
                 usage[step] = usage.GetValueOrDefault(step) + (process.CpuPermyriad / 10_000.0);
-                if (step >= WindowStart)
-                {
-                    var key = (process.Name, process.Script);
-                    scriptUsage[key] = scriptUsage.GetValueOrDefault(key) + process.CpuPermyriad;
-                }
             }
         }
 
@@ -51,31 +46,37 @@ internal static class BusyProcessDetector
 
         var minChange = MinChangeInCores / Math.Clamp(loadPerCore, 1, MaxLoadPerCore);
         var busy = new List<(double Usage, BusyProcess Process)>();
-        foreach (var (name, usage) in usageByName)
+        foreach (var (program, usage) in usageByProgram)
         {
+            // Older agents store no user. Without their samples, every busy program would be new after an upgrade.
+            if (program.User.Length > 0 && usageByProgram.TryGetValue(program with { User = "" }, out var withoutUser))
+            {
+                foreach (var (step, cores) in withoutUser.Where(pair => pair.Key < WindowStart))
+                {
+                    usage[step] = usage.GetValueOrDefault(step) + cores;
+                }
+            }
+
             // A partial step is averaged over at least half of its length, so that a single busy second is not reported at full usage.
             double[] means = [.. sampleCounts.Select((n, step) => n == 0 ? double.NaN : usage.GetValueOrDefault(step) / Math.Max(n, 5))];
             var score = ChangeScore.Calculate(means, means, WindowStart);
             if (score.IsIncrease && score.IsSignificant(minChange))
             {
-                var workload = new BusyWorkload { Kind = "process", Name = name, Text = Format(name, score) + DescribeScript(name) };
+                var name = ProcessSample.FormatName(program.Name, program.Script);
+                var workload = new BusyWorkload { Kind = "process", Name = name, User = program.User };
+                workload.Text = Format(workload, score);
                 var isStillBusy = means.Where(mean => !double.IsNaN(mean)).TakeLast(2).Any(mean => score.IsChanged(mean, minChange));
                 busy.Add((score.Value, new BusyProcess(workload, isStillBusy)));
             }
         }
 
         return [.. busy.OrderByDescending(p => p.Usage).Select(p => p.Process)];
-
-        string DescribeScript(string name)
-        {
-            var busiest = scriptUsage.Where(pair => pair.Key.Name == name).OrderByDescending(pair => pair.Value).FirstOrDefault();
-            return string.IsNullOrEmpty(busiest.Key.Script) ? "" : $" (busiest script: {busiest.Key.Script})";
-        }
     }
 
-    private static string Format(string name, ChangeScore score)
+    private static string Format(BusyWorkload process, ChangeScore score)
     {
         var usual = score.High == 0 ? "not among the busiest before" : $"usually up to {MetricChangeFormatter.FormatCpuUsage(score.High)}";
-        return $"process {name} CPU: {MetricChangeFormatter.FormatCpuUsage(score.Value)}, {usual}";
+        var owner = process.User.Length > 0 ? $" (user {process.User})" : "";
+        return $"process {process.Name} CPU: {MetricChangeFormatter.FormatCpuUsage(score.Value)}, {usual}{owner}";
     }
 }

@@ -82,16 +82,29 @@ internal static class ProgramGrowthDetector
             if (SteadyGrowth.FindStart(CollectionsMarshal.AsSpan(points)[..(end + 1)], GetMinGrowth) is { } start)
             {
                 var growth = new Growth(points[start], points[end] with { Value = series.Max[history.GetStep(points[end].TimeMs)] });
-                var program = series.Metric.Attribute(ProgramMetrics.Attribute) ?? "";
                 var hasEarlierData = points[start].TimeMs - points[0].TimeMs > ArchiveIntervals.MinuteMs;
-                var text = $"program {program} memory: {growth.Describe("By", atMs)}{(hasEarlierData ? "" : " (no earlier data)")}";
-                var workload = new BusyWorkload { Kind = "process", Name = program, Text = text, SinceMs = points[start].TimeMs };
+                var workload = new BusyWorkload
+                {
+                    Kind = "process",
+                    Name = series.Metric.Attribute(ProgramMetrics.Attribute) ?? "",
+                    User = series.Metric.Attribute(UserMetrics.Attribute) ?? "",
+                    SinceMs = points[start].TimeMs,
+                };
+                workload.Text = $"program {workload.Name} memory: {growth.Describe("By", atMs)}{FormatNote(workload.User, hasEarlierData)}";
                 return new Finding(workload, growth.Amount);
             }
         }
 
         return null;
     }
+
+    private static string FormatNote(string user, bool hasEarlierData) => (user, hasEarlierData) switch
+    {
+        ("", true) => "",
+        ("", false) => " (no earlier data)",
+        (_, true) => $" (user {user})",
+        (_, false) => $" (user {user}, no earlier data)",
+    };
 
     private sealed record Finding(BusyWorkload Workload, double Bytes);
 }

@@ -11,20 +11,20 @@ internal static class TopConsumers
     /// <summary>Returns the programs with the highest peak resident memory, or null if there is no process data.</summary>
     public static string? DescribeMemory(IEnumerable<SampleColumns> runs)
     {
-        var peaksByName = new Dictionary<string, ProcessSample>(StringComparer.Ordinal);
+        var peaks = new Dictionary<ProgramKey, ProcessSample>();
         foreach (var processes in runs.SelectMany(run => run.Processes))
         {
             foreach (var process in processes)
             {
-                var name = ProcessSample.FormatName(process.Name, process.Script);
-                if (process.ResidentBytes > peaksByName.GetValueOrDefault(name).ResidentBytes)
+                var program = ProgramKey.From(process);
+                if (process.ResidentBytes > peaks.GetValueOrDefault(program).ResidentBytes)
                 {
-                    peaksByName[name] = process;
+                    peaks[program] = process;
                 }
             }
         }
 
-        var largest = peaksByName
+        var largest = peaks
             .Where(p => p.Value.ResidentBytes >= MaxHelperBytes || !HelperPrograms.IsRunByAgent(p.Value.Name, hasPackageChanges: false))
             .OrderByDescending(p => p.Value.ResidentBytes);
         return Format("peak memory", largest.Select(p => FormatMemory(p.Value)), separator: "; ");
@@ -67,8 +67,14 @@ internal static class TopConsumers
     private static string FormatMemory(ProcessSample program)
     {
         var name = ProcessSample.FormatName(program.Name, program.Script, program.Count);
-        var size = Quantity.Format(program.ResidentBytes, "By");
-        return program.Count > 1 ? $"{name}, {size}" : $"{name} {size} (PID {program.Pid})";
+        var size = (program.IsMemoryEstimated ? "an estimated " : "") + Quantity.Format(program.ResidentBytes, "By");
+        var user = ProgramKey.From(program).User;
+        if (program.Count > 1)
+        {
+            return user.Length == 0 ? $"{name}, {size}" : $"{name}, {size} (user {user})";
+        }
+
+        return user.Length == 0 ? $"{name} {size} (PID {program.Pid})" : $"{name} {size} (user {user}, PID {program.Pid})";
     }
 
     private static string? Format(string label, IEnumerable<string> consumers, string separator = ", ")

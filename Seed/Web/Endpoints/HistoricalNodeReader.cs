@@ -34,16 +34,7 @@ internal static class HistoricalNodeReader
         var processesQuery = new ProcessesQuery { Node = detail.Node.NodeId, TimeMs = atMs };
         if (await AskAsync<object>(processesQuery).ConfigureAwait(false) is ProcessList list)
         {
-            result.Processes.Add(list.Processes.Select(p => new ProcessEntry
-            {
-                Pid = p.Pid,
-                Name = p.Name,
-                Script = p.Script,
-                Count = p.Count,
-                CpuPermyriad = p.CpuPermyriad,
-                ResidentBytes = p.ResidentBytes,
-                Threads = p.Threads,
-            }));
+            result.Processes.Add(ProcessEntries.From(list));
         }
 
         return result;

@@ -150,6 +150,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             async request =>
                 new ApplicationsDto(await ListWorkloadsAsync(request, WorkloadKind.WorkloadApplications).ConfigureAwait(false)),
             ("node", "Filter by node"));
+        ProcessEndpoints.Map(routes);
         MapWorkloads("/containers", "List the current containers on all nodes, busiest first", WorkloadKind.WorkloadContainers);
         MapWorkloads("/units", "List the current systemd units on all nodes, busiest first", WorkloadKind.WorkloadUnits);
         MapWorkloads("/jobs", "List the last run of each job, failing jobs first", WorkloadKind.WorkloadJobs);

@@ -85,8 +85,7 @@ internal sealed class ExplorerView : IView
     }
 
     /// <summary>Charts the memory and CPU usage of a program on one node.</summary>
-    /// <param name="processName">The name of a process, including its script.</param>
-    public static void ShowProgram(AppState state, string nodeId, string processName)
+    public static void ShowProgram(AppState state, string nodeId, ProcessLine process)
     {
         var view = state.Views.OfType<ExplorerView>().First();
         view._markedIds = [.. state.Nodes.MarkedIds];
@@ -94,7 +93,7 @@ internal sealed class ExplorerView : IView
         view.SelectNodes(state, [nodeId]);
         view.Change(choices =>
         {
-            choices.Metric = $"program {processName}";
+            choices.Metric = ProcessFormatter.GetExplorerMetric(process.Name, process.Script, process.User, process.IsPerson);
             choices.Combine = "";
         });
         state.Show(view);

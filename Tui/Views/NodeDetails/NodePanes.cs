@@ -11,6 +11,9 @@ internal sealed class NodePanes
 
     private delegate void DrawContent(Screen screen, Rect inner, AppState state, Theme theme);
 
+    public static bool SortsProcessesByMemory(AppState state) => state.Node.SortsProcessesByMemory
+        ?? NodeAlertLines.GetAlerts(state.Node.Id, state).Exists(alert => AlertResources.Get(alert) == AlertResource.Memory);
+
     public void Scroll(int offset) => _scrollOffset = Math.Clamp(_scrollOffset + offset, 0, _maxScrollOffset);
 
     public void Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
@@ -128,12 +131,17 @@ internal sealed class NodePanes
 
         if (state.Node.Processes.Count > 0)
         {
-            var byMemory = NodeAlertLines.GetAlerts(row.Id, state).Exists(alert => AlertResources.Get(alert) == AlertResource.Memory);
-            var processes = state.Node.Processes.OrderByDescending(p => byMemory ? p.ResidentBytes : p.CpuPermyriad);
-            var order = byMemory ? "by memory" : "by CPU";
+            var byMemory = SortsProcessesByMemory(state);
+            var processes = state.Node.Processes.OrderByDescending(p => byMemory ? p.ResidentBytes : p.CpuPermyriad).ToList();
+            var note = (byMemory, state.TimeTravel.IsActive) switch
+            {
+                (true, _) => "by memory",
+                (false, true) => "top (historical)",
+                (false, false) => "by CPU",
+            };
             panes.Add(new Pane(
                 "processes",
-                state.TimeTravel.IsActive ? "top (historical)" : order,
+                processes.Exists(p => p.IsMemoryEstimated) ? $"{(byMemory ? note : "by CPU")}, {ProcessFormatter.EstimateLegend}" : note,
                 state.Node.MaxProcessCount + 1,
                 (screen, inner, s, t) => _tables.DrawProcesses(screen, inner, processes, s, t)));
         }

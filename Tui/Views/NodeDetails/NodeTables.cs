@@ -4,6 +4,8 @@ namespace ClusterMonitor.Tui.Views.NodeDetails;
 
 internal sealed class NodeTables
 {
+    private const int MinWidthForUser = 48;
+
     private readonly ViewTable<ProcessEntry> _processes = new()
     {
         {
@@ -11,16 +13,18 @@ internal sealed class NodeTables
             (cell, process, _) => cell.DrawText(ProcessSample.FormatName(process.Name, process.Script, process.Count), cell.DefaultStyle)
         },
         {
-            new("PID", 7, 7, 8, 2, RightAligned: true, MinTableWidth: 48),
-            (cell, process, _) => cell.DrawNumber(process.Pid, cell.MutedStyle)
+            new("PID", 7, 7, 8, 3, RightAligned: true, MinTableWidth: 58),
+            (cell, process, _) => cell.DrawNumber(ProcessFormatter.FormatPid(process.Pid, process.Count), cell.MutedStyle)
         },
+        { new("USER", 8, 8, 16, 2, MinTableWidth: MinWidthForUser), (cell, process, _) => cell.DrawText(process.User, cell.MutedStyle) },
         { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, process, _) => DrawCpu(cell, process.CpuPermyriad / 10_000.0) },
         {
             new("MEM", 8, 8, 9, 1, RightAligned: true),
-            (cell, process, _) => cell.DrawNumber(Quantity.Size(process.ResidentBytes, cell.Buffer), cell.GetStyle(cell.Theme.Mauve))
+            (cell, process, _) => cell.DrawNumber(
+                ProcessFormatter.FormatMemory(process.ResidentBytes, process.IsMemoryEstimated), cell.GetStyle(cell.Theme.Mauve))
         },
         {
-            new("THR", 4, 4, 5, 3, RightAligned: true, MinTableWidth: 56),
+            new("THR", 4, 4, 5, 4, RightAligned: true, MinTableWidth: 66),
             (cell, process, _) => cell.DrawNumber(process.Threads, cell.MutedStyle)
         },
     };
@@ -110,8 +114,17 @@ internal sealed class NodeTables
     public void DrawUnits(Screen screen, Rect inner, AppState state, Theme theme) =>
         _workloads.Draw(screen, RemovePadding(inner), state.Node.Metrics!.Units, state, theme);
 
-    public void DrawProcesses(Screen screen, Rect inner, IEnumerable<ProcessEntry> processes, AppState state, Theme theme) =>
-        _processes.Draw(screen, RemovePadding(inner), processes, state, theme);
+    public void DrawProcesses(Screen screen, Rect inner, List<ProcessEntry> processes, AppState state, Theme theme)
+    {
+        var rows = inner.Width < MinWidthForUser ? processes.Select(PrefixAmbiguousName) : processes;
+        _processes.Draw(screen, RemovePadding(inner), rows, state, theme);
+
+        // Without the USER column, the same program of two users could not be told apart.
+        ProcessEntry PrefixAmbiguousName(ProcessEntry process) =>
+            processes.Exists(other => other.Name == process.Name && other.Script == process.Script && other.User != process.User)
+                ? new ProcessEntry(process) { Name = $"{process.User}: {process.Name}" }
+                : process;
+    }
 
     public void DrawFilesystems(Screen screen, Rect inner, IEnumerable<FilesystemUsage> filesystems, AppState state, Theme theme) =>
         _filesystems.Draw(screen, RemovePadding(inner), filesystems, state, theme);

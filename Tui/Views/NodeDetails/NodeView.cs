@@ -43,7 +43,7 @@ internal sealed class NodeView : IView
         { "rename the node", Settings.NodeKeys.Rename },
         { "retire the node", Settings.NodeKeys.Retire.WithPosition(5) },
         { "search its logs", Logs.LogsView.CreateKey(4) },
-        { "show all its processes", CommonKeys.Processes.WithPosition(2) },
+        { "list or sort its processes", CommonKeys.Processes.WithPosition(2), new KeyboardShortcut('s', "sort", 13, ToggleProcessOrder) },
         { "create an alert rule", CommonKeys.NewRule.WithPosition(3) with { ShortLabel = "rule" } },
         { "", CommonKeys.TimeNavigation.WithPosition(8) },
         { "open it in the explorer", CommonKeys.Compare with { Label = "explore", Position = 7 } },
@@ -136,6 +136,8 @@ internal sealed class NodeView : IView
         _board.ZoomTo(state.Node.RangeIndex);
         return _board;
     }
+
+    private static void ToggleProcessOrder(AppState state) => state.Node.SortsProcessesByMemory = !NodePanes.SortsProcessesByMemory(state);
 
     private static void OpenAdjacentNode(AppState state, int offset)
     {

@@ -14,15 +14,20 @@ internal enum ProcessOrder
 }
 
 /// <param name="Depth">The depth in the process tree, or 0 if the parent is not in the list.</param>
-internal sealed record ProcessRow(ProcessLine Process, int Depth);
+internal sealed record ProcessRow(ProcessLine Process, int Depth)
+{
+    public string Name => ProcessSample.FormatName(Process.Name, Process.Script, Process.Count);
+}
 
 /// <summary>A selectable list of the processes on a node that match the filter, shown as a sorted list or as a tree.</summary>
 internal sealed class ProcessRowList : RowList<ProcessRow>
 {
+    private const string UserPrefix = "user:";
+
     private ProcessList? _list;
 
     public ProcessRowList()
-        : base(static (a, b) => a.Process.Pid == b.Process.Pid) => PinsFirstRow = true;
+        : base(static (a, b) => IsSame(a.Process, b.Process)) => PinsFirstRow = true;
 
     public ProcessOrder Order { get; private set; }
     public bool IsReversed { get; private set; }
@@ -64,21 +69,34 @@ internal sealed class ProcessRowList : RowList<ProcessRow>
         UpdateRows();
     }
 
+    /// <summary>A stored row is a program, which has no PID while it has several processes.</summary>
+    private static bool IsSame(ProcessLine a, ProcessLine b) => a.Count == 0 && b.Count == 0 && a.Pid != 0
+        ? a.Pid == b.Pid
+        : a.Name == b.Name && a.Script == b.Script && a.User == b.User;
+
+    private static string GetProgram(ProcessLine process) => ProcessSample.FormatName(process.Name, process.Script);
+
     private void UpdateRows()
     {
-        var processes = (_list?.Processes ?? []).Select(WithDisplayName).Where(MatchesFilter).ToList();
+        var processes = (_list?.Processes ?? []).Where(MatchesFilter).ToList();
         processes.Sort(Compare);
-        SetRows(IsTree ? BuildTree(processes) : [.. processes.Select(p => new ProcessRow(p, 0))]);
+
+        // Stored rows have no parents.
+        var showsTree = IsTree && _list is { BusiestOnly: false };
+        SetRows(showsTree ? BuildTree(processes) : [.. processes.Select(p => new ProcessRow(p, 0))]);
     }
 
-    private static ProcessLine WithDisplayName(ProcessLine process) => process is { Script: "", Count: <= 1 }
-        ? process
-        : new(process) { Name = ProcessSample.FormatName(process.Name, process.Script, process.Count) };
+    private bool MatchesFilter(ProcessLine process)
+    {
+        if (Filter.StartsWith(UserPrefix, StringComparison.Ordinal))
+        {
+            return process.User.AsSpan().Equals(Filter.AsSpan(UserPrefix.Length).Trim(), StringComparison.OrdinalIgnoreCase);
+        }
 
-    private bool MatchesFilter(ProcessLine process) => Filter.Length == 0
-        || process.Name.Contains(Filter, StringComparison.OrdinalIgnoreCase)
-        || process.User.Equals(Filter, StringComparison.OrdinalIgnoreCase)
-        || process.Pid.ToString(System.Globalization.CultureInfo.InvariantCulture) == Filter;
+        return GetProgram(process).Contains(Filter, StringComparison.OrdinalIgnoreCase)
+            || process.User.Equals(Filter, StringComparison.OrdinalIgnoreCase)
+            || ProcessFormatter.GetPid(process.Pid, process.Count)?.ToString(CultureInfo.InvariantCulture) == Filter;
+    }
 
     /// <summary>By default, usage columns sort in descending order and the other columns in ascending order.</summary>
     private int Compare(ProcessLine a, ProcessLine b)
@@ -89,9 +107,9 @@ internal sealed class ProcessRowList : RowList<ProcessRow>
             ProcessOrder.Memory => b.ResidentBytes.CompareTo(a.ResidentBytes),
             ProcessOrder.Read => b.ReadBytesPerS.CompareTo(a.ReadBytesPerS),
             ProcessOrder.Write => b.WriteBytesPerS.CompareTo(a.WriteBytesPerS),
-            ProcessOrder.Name => string.Compare(a.Name, b.Name, StringComparison.OrdinalIgnoreCase),
+            ProcessOrder.Name => string.Compare(GetProgram(a), GetProgram(b), StringComparison.OrdinalIgnoreCase),
             ProcessOrder.User => string.CompareOrdinal(a.User, b.User),
-            _ => a.Pid.CompareTo(b.Pid),
+            _ => Nullable.Compare(ProcessFormatter.GetPid(a.Pid, a.Count), ProcessFormatter.GetPid(b.Pid, b.Count)),
         };
         if (IsReversed)
         {

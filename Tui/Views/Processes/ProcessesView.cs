@@ -1,4 +1,3 @@
-using ClusterMonitor.Messages.Metrics;
 using ClusterMonitor.Tui.Views.Actions;
 using ClusterMonitor.Tui.Views.CommandPalette;
 using ClusterMonitor.Tui.Views.Explorer;
@@ -50,7 +49,10 @@ internal sealed class ProcessesView : IView
         _table = new ViewTable<ProcessRow>
         {
             { new("NAME", 22, 32, 60, 0), (cell, row, _) => DrawName(cell, row) },
-            { new("PID", 7, 7, 8, 3, RightAligned: true), (cell, row, _) => cell.DrawNumber(row.Process.Pid, cell.MutedStyle) },
+            {
+                new("PID", 7, 7, 8, 3, RightAligned: true),
+                (cell, row, _) => cell.DrawNumber(ProcessFormatter.FormatPid(row.Process.Pid, row.Process.Count), cell.MutedStyle)
+            },
             {
                 new("USER", 8, 10, 16, 4),
                 (cell, row, _) =>
@@ -59,7 +61,9 @@ internal sealed class ProcessesView : IView
             { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, row, _) => DrawCpu(cell, row.Process.CpuPermyriad / 10_000.0) },
             {
                 new("MEM", 8, 8, 9, 1, RightAligned: true),
-                (cell, row, _) => cell.DrawNumber(Quantity.Size(row.Process.ResidentBytes, cell.Buffer), cell.GetStyle(cell.Theme.Mauve))
+                (cell, row, _) => cell.DrawNumber(
+                    ProcessFormatter.FormatMemory(row.Process.ResidentBytes, row.Process.IsMemoryEstimated),
+                    cell.GetStyle(cell.Theme.Mauve))
             },
             {
                 new("READ/s", 7, 8, 9, 5, RightAligned: true),
@@ -139,7 +143,17 @@ internal sealed class ProcessesView : IView
             { BusiestOnly: true, Total: var total } => $"top {total} (historical)",
             { Total: var total } => _rows.Rows.Count == total ? $"{total}" : $"{_rows.Rows.Count} of {total}",
         };
+        if (isLoaded && _rows.Rows.Any(row => row.Process.IsMemoryEstimated))
+        {
+            note += $", {ProcessFormatter.EstimateLegend}";
+        }
+
         var inner = Panel.Draw(screen, area, theme, $"processes on {nodeName}{(_rows.Filter.Length > 0 ? $": {_rows.Filter}" : "")}", note);
+        if (isLoaded && _list is { Notice.Length: > 0 })
+        {
+            inner = DrawNotice(screen, inner, _list.Notice, theme);
+        }
+
         if (!isLoaded || _list is null || _rows.Rows.Count == 0)
         {
             var text = state.Node.Id is null ? "no node selected; select one in the nodes view (1)"
@@ -178,6 +192,18 @@ internal sealed class ProcessesView : IView
         _rows.Update(_list);
     }
 
+    /// <summary>Returns the area below the notice.</summary>
+    private static Rect DrawNotice(Screen screen, Rect area, string notice, Theme theme)
+    {
+        var lines = TextWrapper.Wrap(notice, Math.Max(1, area.Width - 2), maxLines: Math.Max(1, area.Height / 2));
+        foreach (var (i, line) in lines.Index())
+        {
+            screen.DrawText(area.X + 1, area.Y + i, line, new Style(theme.Warning), area.Width - 2);
+        }
+
+        return area.SplitTop(lines.Count).Below;
+    }
+
     private static void DrawCpu(TableCell cell, double fraction) => cell.DrawNumber(
         Quantity.Percent(fraction, cell.Buffer),
         cell.GetStyle(fraction > 0.005 ? cell.Theme.GetHeatColor(Math.Min(1, fraction)) : cell.Theme.Muted));
@@ -200,7 +226,7 @@ internal sealed class ProcessesView : IView
     private static void DrawName(TableCell cell, ProcessRow row)
     {
         var indent = Math.Min(2 * row.Depth, Math.Max(0, cell.Position.Width - 12));
-        cell.Screen.DrawField(cell.Position.X + indent, cell.Y, row.Process.Name, cell.Position.Width - indent, cell.NameStyle);
+        cell.Screen.DrawField(cell.Position.X + indent, cell.Y, row.Name, cell.Position.Width - indent, cell.NameStyle);
     }
 
     private static bool CanRunAction(AppState state) =>
@@ -214,20 +240,21 @@ internal sealed class ProcessesView : IView
             return null;
         }
 
-        return _rows.Selected?.Process is { } process && state.LiveFleet.Find(state.Node.Id) is { } node
+        // The PID of a stored row may have been reused, and a row of several processes has none.
+        return _list is { BusiestOnly: false } && _rows.Selected?.Process is { } process
+            && state.LiveFleet.Find(state.Node.Id) is { } node
             ? new ActionTarget(node, "") { Process = process }
             : null;
     }
 
     private void ChartSelected(AppState state)
     {
-        // The name of a row includes the number of processes.
-        if (_list?.Processes.FirstOrDefault(process => process.Pid == _rows.Selected?.Process.Pid) is { } selected)
+        if (_rows.Selected is { } selected)
         {
-            ExplorerView.ShowProgram(state, _loadedKey.Node, ProcessSample.FormatName(selected.Name, selected.Script));
+            ExplorerView.ShowProgram(state, _loadedKey.Node, selected.Process);
         }
     }
 
     private void BeginFilter(AppState state) =>
-        state.ShowPrompt(new Prompt("filter", "search by name, user or PID") { OnTextChanged = _rows.SetFilter }, _rows.Filter);
+        state.ShowPrompt(new Prompt("filter", "search by name, PID or user:NAME") { OnTextChanged = _rows.SetFilter }, _rows.Filter);
 }

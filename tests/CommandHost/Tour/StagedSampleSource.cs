@@ -52,7 +52,10 @@ internal sealed class StagedSampleSource : ISampleSource
         return new CollectedValues(
             _schema,
             [.. _schema.Descriptors.Select(metric => values[metric])],
-            [new ProcessSample(812, "postgres", 14_200, Gib, 1), new ProcessSample(455, "nginx", 2100, 90 << 20, 1)]);
+            [
+                new ProcessSample(812, "postgres", 14_200, Gib, 1) { User = "postgres" },
+                new ProcessSample(0, "nginx", 2100, 90 << 20, 5) { User = UserMetrics.SystemAccounts, Count = 5, IsMemoryEstimated = true },
+            ]);
     }
 
     public void Dispose()

@@ -32,6 +32,13 @@ public sealed class InspectionCommandTests : IAsyncLifetime
         Assert.Equal(sizes.OrderDescending(), sizes);
         Assert.Contains(processes, process => process.GetProperty("pid").GetInt32() == Environment.ProcessId);
 
+        var own = await ReadJsonAsync("process", "list", "--user", Environment.UserName, "--limit", "2");
+        Assert.Equal(
+            [("seed", Environment.UserName), ("seed", Environment.UserName)],
+            own.Select(process => (process.GetProperty("node").GetString(), process.GetProperty("user").GetString())));
+        var beforeStart = await _fleet.RunCommandAsync("process", "list", "--at", "1h");
+        Assert.Equal((1, ""), (beforeStart.ExitCode, beforeStart.Out));
+
         var metrics = await Wait.ForAsync("metrics are listed", () => ReadJsonAsync("metric", "list", "MEMORY"), list => list.Count > 1);
         Assert.Equal("mem", metrics[0].GetProperty("name").GetString());
         var limit = Assert.Single(await ReadJsonAsync("metric", "list", "system.memory.limit", "--node", "seed"));

@@ -43,6 +43,7 @@ internal static class TourPlan
             .Select(command => string.Join(' ', command.RequiredArguments.Select(a => GetValue(command.Path, a)).Prepend(command.Path))),
         $"node show {TourNodes.Failing}",
         $"metric list --node {TourNodes.Database}",
+        $"process list {TourNodes.Database}",
         "alert list --since 1h",
         "config list routes",
         "query system_filesystem_utilization",

@@ -28,6 +28,7 @@ public sealed class NodePageTests : ChromiumTestBase
         await AssertAccessibleAsync();
         await VerifyZoomAsync();
         await VerifyPinningAsync();
+        await VerifyProcessListAsync();
         await VerifyMetricPickerAsync();
         await VerifyTimeTicksAsync();
         await VerifySeedClockAsync();
@@ -65,6 +66,20 @@ public sealed class NodePageTests : ChromiumTestBase
         await NavigateAsync("./?filter=b swap>39");
         await WaitForExpressionAsync("/No nodes match/.test(document.querySelector('main').innerText)");
         AssertNoBrowserErrors();
+    }
+
+    private async Task VerifyProcessListAsync()
+    {
+        await Page.ClickAsync("#tabs [href='#processes']");
+        await WaitForExpressionAsync("document.querySelector('#process-list tbody a')?.checkVisibility()");
+        await Page.ClickAsync("#process-list [data-sort=memory] button");
+        await Page.SelectAsync("#process-list select", Environment.UserName);
+        await WaitForExpressionAsync($$"""
+            location.search.includes('sort=memory&user=') && document.querySelector('#process-list [aria-sort]').textContent === 'Memory' &&
+              [...document.querySelectorAll('#process-list tbody tr')].every(row => row.cells[2].textContent === '{{Environment.UserName}}')
+            """);
+        await AssertAccessibleAsync();
+        await Page.ClickAsync("#tabs [href='#metrics']");
     }
 
     private async Task VerifyProgramChartsAsync()

@@ -35,6 +35,16 @@ public sealed class ProcessHistoryTests : ArchiveTestBase
             TopConsumers.DescribeMemory([SampleColumns.Of(Array.Empty<int>(), [sample])]));
     }
 
+    [Fact]
+    public void Peak_memory_keeps_users_apart_and_marks_an_estimate()
+    {
+        var single = Script with { User = "ann", Count = 1, ResidentBytes = 1 << 27 };
+        Sample sample = new(0, [], [Script with { User = "chen", IsMemoryEstimated = true }, single]);
+        Assert.Equal(
+            "peak memory: python3 report.py ×4, an estimated 1.00 GiB (user chen); python3 report.py 128 MiB (user ann, PID 9)",
+            TopConsumers.DescribeMemory([SampleColumns.Of(Array.Empty<int>(), [sample])]));
+    }
+
     private static int PidAt(long timeMs) => (int)(timeMs / 1000 % 100_000);
 
     private async Task AssertProcessesAsync()

@@ -328,6 +328,13 @@ internal sealed partial class FakeApiRouter : ReceiveActor
               "node": "web-1", "name": "cart", "state": "unavailable", "hasProblem": true, "output": "ImagePullBackOff",
               "kubernetes": { "application": "cluster", "namespace": "shop", "kind": "Deployment", "desired": 2 } }] }
             """)));
+        ReplyTo<FleetProcessesQuery>(FleetProcessList.Parser.ParseJson("""
+            { "timeMs": 1766094540123, "total": 2, "nodeCount": 1, "users": ["ann"],
+              "warnings": [{ "message": "not reporting", "nodes": ["web-2"], "nodeCount": 1 }],
+              "processes": [{ "node": "web-1", "process": {
+                "pid": 264, "parent": 1, "user": "ann", "isPerson": true, "name": "python3 train.py", "cpuPermyriad": 9000,
+                "residentBytes": 4096, "threads": 2, "startedMs": 1766094540000 } }] }
+            """));
         ReplyTo<WorkloadsQuery>(new WorkloadList
         {
             TimeMs = NowMs,

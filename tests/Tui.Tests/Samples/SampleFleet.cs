@@ -313,6 +313,7 @@ internal static class SampleFleet
             {
                 Pid = 812 + (p * 1111),
                 Name = names[p],
+                User = p == 0 ? "postgres" : "www-data",
                 CpuPermyriad = 14_200 / (p + 1),
                 ResidentBytes = 1_400_000_000L / ((p * 3) + 1),
                 Threads = 4 + (p * 9),

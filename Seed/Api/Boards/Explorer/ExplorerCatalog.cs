@@ -79,6 +79,13 @@ internal sealed class ExplorerCatalog(Func<PromQLRequest, Task<PromQLResult>> se
         ListLifetime,
         result => result.Strings.Where(text => label is not null || IsUseful(text)).Order(NaturalOrder.Comparer).ToList());
 
+    /// <summary>Determines whether any of the selectors matches a series.</summary>
+    public async Task<bool> HasSeriesAsync(params string[] selectors)
+    {
+        var request = new PromQLRequest { Operation = PromQLOperation.LabelNames, Selectors = { selectors } };
+        return (await ListAsync(request, ListLifetime, result => result.Strings.ToList()).ConfigureAwait(false)).Count > 0;
+    }
+
     private static bool IsUseful(string label) => label is not (LabelSet.NameLabel or "instance");
 
     private static string RemoveAnnotation(string unit) =>

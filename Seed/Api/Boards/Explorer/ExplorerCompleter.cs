@@ -68,6 +68,7 @@ internal sealed partial class ExplorerCompleter(ExplorerCatalog catalog)
             var metrics = await catalog.ListMetricsAsync().ConfigureAwait(false);
             return Filter(prefix, 0, metrics.Select(metric => (metric.Name, metric.Summary))
                 .Append((MetricExplorer.Program, "Memory and CPU usage of the main programs"))
+                .Append((MetricExplorer.User, "Memory and CPU usage of the people on a node"))
                 .Prepend((MetricExplorer.Overview, "CPU, memory, network and disk")));
         }
 

@@ -92,6 +92,13 @@ internal static partial class ExplorerQueryBuilder
             : $"{function} by ({string.Join(", ", combination.By)}) ({series})";
     }
 
+    /// <summary>Returns the selector for a stored gauge, which no node has to report.</summary>
+    public static string BuildSelector(string gauge, IEnumerable<(string Label, string Pattern)> terms) => Build(
+        new CatalogMetric(gauge, gauge.Replace('.', '_'), IsCounter: false, Unit: "", Description: ""),
+        terms,
+        new Combination(Combination.Each, []),
+        ignoreNodeCase: true);
+
     /// <summary>
     /// Returns the metric of an expression that only selects, smooths and aggregates one metric, and therefore keeps its unit.
     /// </summary>

@@ -13,6 +13,9 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
     /// <summary>Charts the memory and CPU usage of all programs, or of the one whose name follows.</summary>
     public const string Program = "program";
 
+    /// <summary>Charts the memory and CPU usage of all users, or of the one whose name follows.</summary>
+    public const string User = "user";
+
     private const int MaxUnmatchedTerms = 3;
     private const int MinVisibleSteps = 10;
     private const long MaxOffsetMs = 3650 * TimeSpan.MillisecondsPerDay;
@@ -67,6 +70,11 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         if (earlierName is not null)
         {
             await AddEarlierAsync(frame, charts, request, choices.OffsetMs, earlierName).ConfigureAwait(false);
+        }
+
+        foreach (var (chart, panel) in charts.Zip(frame.Panels).Where(pair => pair.First.IsProgramMemory))
+        {
+            await AnnotateProgramMemoryAsync(panel.Data, chart, request).ConfigureAwait(false);
         }
 
         if (!choices.HasCsvZone && charts is [var single] && query.ToMs - query.FromMs > MaxUnaveragedRangeMs)
@@ -171,7 +179,7 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         }
 
         List<Chart> charts = [];
-        foreach (var (text, subject) in GetMetrics(choices.Metric.Trim()))
+        foreach (var (text, subject) in await GetMetricsAsync(catalog, choices.Metric.Trim(), nodeTerms).ConfigureAwait(false))
         {
             var (metric, attributes) = await ResolveAsync(catalog, text, combination).ConfigureAwait(false);
             var isEach = combination.Function == Combination.Each;
@@ -184,6 +192,9 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
 
                 // Like avg_over_time, the addition drops the metric name, so that both results have the same labels.
                 LatestQuery = $"{Build(metric, nodeTerms.Concat(attributes), combination, ignoreNodeCase)} + 0",
+                EstimateQuery = metric.Name == ProgramMetrics.Memory
+                    ? $"max(max_over_time({BuildSelector(ProgramMetrics.MemoryEstimated, nodeTerms.Concat(attributes))}[{Window}])) == 1"
+                    : "",
                 Description = metric.Summary,
                 LineName = !combination.By.IsEmpty ? $"no {string.Join(", ", combination.By)}" : combination.Function,
                 EmptyText = ProgramMetrics.IsProgramMetric(metric.Name) && attributes.Count > 0
@@ -200,20 +211,23 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         return charts;
     }
 
-    private static IEnumerable<(string Metric, string Title)> GetMetrics(string choice)
+    private static async Task<(string Metric, string Title)[]> GetMetricsAsync(
+        ExplorerCatalog catalog, string choice, List<(string Label, string Pattern)> nodeTerms)
     {
-        switch (choice.Split(' ', 2))
+        var words = choice.Split(' ', 2, StringSplitOptions.TrimEntries);
+        var argument = words.Length > 1 ? words[1] : "";
+        return words switch
         {
-            case [""] or [Overview]:
-                return OverviewMetrics.Select(metric => (metric, SummaryColumn.Find(metric)!.Title));
-            case [Program]:
-                return [(ProgramMetrics.Memory, "memory of programs"), (ProgramMetrics.Cpu, "CPU of programs")];
-            case [Program, var process]:
-                var name = ProgramMetrics.GetProgramName(process);
-                var attributes = $"{{{ProgramMetrics.Attribute}={name}}}";
-                return [(ProgramMetrics.Memory + attributes, $"{name} memory"), (ProgramMetrics.Cpu + attributes, $"{name} CPU")];
-            default:
-                return [(choice, choice)];
+            [""] or [Overview] => [.. OverviewMetrics.Select(metric => (metric, SummaryColumn.Find(metric)!.Title))],
+            [Program, ..] => await ProgramCharts.ForProgramAsync(argument, IsPersonAsync).ConfigureAwait(false),
+            [User, ..] => ProgramCharts.ForUser(argument),
+            _ => [(choice, choice)],
+        };
+
+        Task<bool> IsPersonAsync(string user)
+        {
+            var terms = nodeTerms.Append((UserMetrics.Attribute, user));
+            return catalog.HasSeriesAsync(BuildSelector(ProgramMetrics.Memory, terms), BuildSelector(UserMetrics.Memory, terms));
         }
     }
 
@@ -246,6 +260,11 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         if (await catalog.FindMetricAsync(name).ConfigureAwait(false) is { } metric)
         {
             return (metric, attributes);
+        }
+
+        if (UserMetrics.IsUserMetric(name))
+        {
+            throw new UserError("no node reports the usage of users; it is recorded only where people run processes");
         }
 
         var names = (await catalog.ListMetricsAsync().ConfigureAwait(false)).Select(known => known.Name);
@@ -317,6 +336,25 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
         static bool HasLines(BoardFrame candidate) => candidate.Panels.Any(panel => panel.Data.Series.Count > 0);
     }
 
+    private async Task AnnotateProgramMemoryAsync(PanelData data, Chart chart, BoardQuery request)
+    {
+        if (data.Series.Count == 0)
+        {
+            return;
+        }
+
+        foreach (var series in data.Series)
+        {
+            ProgramCharts.RemoveExitReadings(series, chart.Unit);
+        }
+
+        var estimates = await EvaluateAsync([chart with { Query = chart.EstimateQuery }], request, allLines: false).ConfigureAwait(false);
+        if (estimates.Panels[0].Data.Series.Count > 0)
+        {
+            data.Warnings.Add("includes an estimate: the memory that a program's processes share could not be measured");
+        }
+    }
+
     /// <summary>Reads the values at the end of the range, because the last step of a line is a mean and can be hours old.</summary>
     private async Task SetLatestValuesAsync(PanelData data, Chart chart, BoardQuery request)
     {
@@ -377,6 +415,11 @@ internal sealed partial class MetricExplorer(BoardEvaluator evaluator, Func<Prom
 
         /// <summary>Gets the query for the latest values, which does not average gauges.</summary>
         public string LatestQuery { get; init; } = Query;
+
+        /// <summary>Gets the query that has a result while the memory of a charted program is an estimate.</summary>
+        public string EstimateQuery { get; init; } = "";
+
+        public bool IsProgramMemory => EstimateQuery.Length > 0;
 
         /// <summary>Gets the name of a line without labels.</summary>
         public string LineName { get; init; } = "value";

@@ -43,11 +43,47 @@ public sealed class ExplorerTests
     [InlineData("program", "{node=\"web-1\"}")]
     [InlineData("program python3 a=b.py", "{node=\"web-1\", program=\"python3 a=b.py\"}")]
     [InlineData("program !a,{b}*", "{node=\"web-1\", program=\"_a__b__\"}")]
+    [InlineData("program a b.py{user=bob}", "{node=\"web-1\", program=\"a b.py\", user=\"bob\"}")]
+    [InlineData("program a{account=ann}", "{node=\"web-1\", program=\"a\", user=\"ann\"}")]
+    [InlineData("program a{account=www-data}", "{node=\"web-1\", program=\"a\", user=\"\"}")]
+    [InlineData("program a{user=(system)}", "{node=\"web-1\", program=\"a\", user=\"\"}")]
     public async Task A_program_has_charts_for_memory_and_cpu(string metric, string matchers)
     {
         var frame = await EvaluateAsync(new() { Metric = metric, Nodes = "web-1" });
 
         Assert.Equal([$"program_memory_usage{matchers}", $"program_cpu_usage{matchers}"], frame.Explorer.Charts.Select(c => c.Query));
+    }
+
+    [Theory]
+    [InlineData("user", "")]
+    [InlineData("user ann", "{user=\"ann\"}")]
+    public async Task A_user_has_charts_for_memory_and_cpu(string metric, string matchers)
+    {
+        var frame = await EvaluateAsync(new() { Metric = metric });
+
+        Assert.Equal([$"user_memory_usage{matchers}", $"user_cpu_usage{matchers}"], frame.Explorer.Charts.Select(c => c.Query));
+    }
+
+    [Theory]
+    [InlineData("program pool", true)]
+    [InlineData("program single", false)]
+    public async Task The_memory_chart_of_a_program_says_if_it_is_an_estimate(string metric, bool isEstimate)
+    {
+        var frame = await EvaluateAsync(new() { Metric = metric });
+
+        Assert.Equal(
+            [isEstimate, false],
+            frame.Panels.Select(panel => panel.Data.Warnings.Any(text => text.Contains("estimate", StringComparison.Ordinal))));
+    }
+
+    [Fact]
+    public void The_last_memory_value_of_an_exited_program_is_not_zero()
+    {
+        var series = new PanelSeries { Values = { 5e6, 0, double.NaN } };
+
+        ProgramCharts.RemoveExitReadings(series, "By");
+
+        Assert.Equal([5e6, double.NaN, double.NaN], series.Values);
     }
 
     [Theory]
@@ -238,7 +274,11 @@ public sealed class ExplorerTests
                 "__name__ nginx_requests_total source nginx.requests type counter",
                 "__name__ shop_queue job shop type gauge",
                 "__name__ program_memory_usage source program.memory.usage type gauge",
-                "__name__ program_cpu_usage source program.cpu.usage type gauge"),
+                "__name__ program_cpu_usage source program.cpu.usage type gauge",
+                "__name__ user_memory_usage source user.memory.usage type gauge",
+                "__name__ user_cpu_usage source user.cpu.usage type gauge"),
+            PromQLOperation.LabelNames when request.Selectors[0].Contains("www-data", StringComparison.Ordinal) => new PromQLResult(),
+            _ when request.Expression.Contains("estimated{program=\"single", StringComparison.Ordinal) => new(),
             PromQLOperation.Series => List("node web-1 role web", "node web-3 role web"),
             PromQLOperation.LabelNames => new PromQLResult { Strings = { "__name__", "dc", "node", "role" } },
             PromQLOperation.LabelValues => new PromQLResult { Strings = { "db", "web" } },

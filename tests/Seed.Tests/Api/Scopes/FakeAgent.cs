@@ -55,8 +55,12 @@ internal sealed class FakeAgent : ReceiveActor, IWithTimers
             RequestId = request.RequestId,
             List = new WorkloadList { Workloads = { new WorkloadLine { Name = $"{name}-workload" } } },
         }));
-        Receive<ProcessesRequest>(
-            request => Sender.Tell(new ProcessesResponse { NodeId = _hello.NodeId, RequestId = request.RequestId, List = new() }));
+        Receive<ProcessesRequest>(request => Sender.Tell(new ProcessesResponse
+        {
+            NodeId = _hello.NodeId,
+            RequestId = request.RequestId,
+            List = new ProcessList { Processes = { new ProcessLine { Name = $"{name}-process", User = team } } },
+        }));
         Receive<JobRunRequest>(request => Sender.Tell(new JobRunResponse { NodeId = _hello.NodeId, RequestId = request.RequestId }));
         Receive<AgentActionRequest>(request => Sender.Tell(CreateActionResponse(request)));
     }

@@ -88,7 +88,7 @@ public sealed class ScopeTests : DataFolderTestBase
             new HashSet<string>(
             [
                 "/nodes", "/nodes/{name}", "/top", "/events", "/alerts", "/alerts/history", "/checks", "/check-states", "/jobs",
-                "/applications", "/maintenance", "/metrics", "/report", "/audit", "/config/{kind}", "/status", "/muted",
+                "/applications", "/maintenance", "/metrics", "/report", "/audit", "/config/{kind}", "/status", "/muted", "/processes",
             ]),
             revealing);
         Assert.Equal(2, (await GetAsync(_scopedViewer, "nodes"))["nodes"]!.AsArray().Count);
@@ -106,7 +106,7 @@ public sealed class ScopeTests : DataFolderTestBase
         string[] routes =
         [
             "nodes/X", "nodes/X/history?metric=system.cpu.utilization", "nodes/X/changes", "nodes/X/charts?set=overview", "events?node=X",
-            "jobs?node=X", "node-events?node=X",
+            "jobs?node=X", "node-events?node=X", "processes?node=X", "processes?node=X*&at=1s",
         ];
         foreach (var route in routes)
         {

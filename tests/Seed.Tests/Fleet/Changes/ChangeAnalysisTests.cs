@@ -410,6 +410,28 @@ public sealed class ChangeAnalysisTests
         Assert.Equal(isStillBusy, process.IsStillBusy);
     }
 
+    [Theory]
+    [InlineData("ann")]
+    [InlineData("")]
+    public void Only_the_user_whose_program_became_busy_is_named(string earlierUser)
+    {
+        var train = new ProcessSample(1, "python3", 9000, 0, 1) { Script = "train.py", User = "ann" };
+        var samples = Enumerable.Range(0, 120).Select(second => new Sample(
+            StartMs + (second * 1000),
+            [],
+            second < 60 ? [train with { User = earlierUser }] : [train, train with { User = "chen", CpuPermyriad = 40_000 }]));
+
+        var workload = Assert.Single(BusyProcessDetector.Detect([SampleColumns.Of(0, [.. samples])], At(1), At(2), 0)!).Workload;
+
+        Assert.Equal(("python3 train.py", "chen"), (workload.Name, workload.User));
+        Assert.EndsWith("(user chen)", workload.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_series_of_users_and_estimates_are_not_compared() => Assert.DoesNotContain(
+        [UserMetrics.DescribeCpu("ann"), UserMetrics.DescribeMemory("ann"), ProgramMetrics.DescribeMemoryEstimated("nginx")],
+        ChangeMetrics.IsRead);
+
     [Fact]
     public void Each_stored_event_is_listed_and_a_frequent_job_does_not_hide_another()
     {

@@ -11,7 +11,7 @@ public sealed class ProgramGrowthTests : ArchiveTestBase
     private const double None = double.NaN;
 
     private static readonly MetricSchema Schema =
-        new([MetricDescriptor.Of("system.uptime", "s", MetricKind.Gauge, 0), ProgramMetrics.DescribeMemory("python3 leak.py")]);
+        new([MetricDescriptor.Of("system.uptime", "s", MetricKind.Gauge, 0), ProgramMetrics.DescribeMemory("python3 leak.py", "ann")]);
 
     /// <summary>The memory in MiB at each of 240 minutes, and the minute at which it began to grow steadily.</summary>
     private static readonly Dictionary<string, (Func<int, double> GetMebibytes, int? Start)> Shapes = new()
@@ -78,9 +78,9 @@ public sealed class ProgramGrowthTests : ArchiveTestBase
         {
             Assert.Empty((await ReadAsync(19)).Workloads);
             var growing = await ReadAsync(40);
-            Assert.Equal([$"{Text} 300 MiB in the last 20m"], growing.Summary);
+            Assert.Equal([$"{Text} 300 MiB in the last 20m (user ann)"], growing.Summary);
             Assert.Equal(GetTimeMs(20), Assert.Single(growing.Workloads).SinceMs);
-            Assert.Equal([$"{Text} 400 MiB in 30m, until 10m earlier"], (await ReadAsync(60)).Summary);
+            Assert.Equal([$"{Text} 400 MiB in 30m, until 10m earlier (user ann)"], (await ReadAsync(60)).Summary);
             Assert.Empty((await ReadAsync(85)).Workloads);
         }
     }
@@ -104,7 +104,7 @@ public sealed class ProgramGrowthTests : ArchiveTestBase
 
         var changes = await ReadAsync(20, new MetricSelector { Metric = metric });
 
-        Assert.EndsWith("in the last 20m (no earlier data)", Assert.Single(changes.Workloads).Text, StringComparison.Ordinal);
+        Assert.EndsWith("20m (user ann, no earlier data)", Assert.Single(changes.Workloads).Text, StringComparison.Ordinal);
         Assert.Equal(isNamed, changes.Summary.Contains(changes.Workloads[0].Text));
     }
 

@@ -11,6 +11,7 @@ import { renderPort } from './device.js';
 import { initFilesystems } from './filesystems.js';
 import { formatComponent } from './hardware.js';
 import { formatAttributes, getCustomMetrics, getDisplayUnit, getSelector } from './metrics.js';
+import { initTopProcesses } from './processes.js';
 
 const MAX_SAMPLE_AGE_MS = 15 * SECOND;
 
@@ -97,26 +98,11 @@ function renderFacts(node) {
 
 /**
  * @param {string} nodeName
- * @param {string} program The name of a process, including its script.
- * @param {number} [count]
- */
-function renderProgramLink(nodeName, program, count) {
-  const href = getPageUrl('explorer', { metric: `program ${program}`, node: nodeName });
-  return h('a', { href, title: `Chart the memory and CPU of ${program}` }, count ? `${program} ×${count}` : program);
-}
-
-/**
- * @param {string} nodeName
  * @param {(selector: string) => void} addChart
  */
 export function initDetails(nodeName, addChart) {
   const updateFilesystems = initFilesystems(find('#filesystems'), nodeName);
-  const updateProcesses = createList(find('#processes tbody'), process => String(process.pid),
-    (/** @type {NodeDetail['processes'][number]} */ { pid, name, script, count, cpu, memory_bytes: memory }) => h('tr', {},
-      h('td', { title: script ?? name }, renderProgramLink(nodeName, [name, script].filter(Boolean).join(' '), count)),
-      h('td', { class: 'num quiet' }, pid),
-      h('td', { class: 'num' }, formatPercent(cpu * 100)),
-      h('td', { class: 'num' }, formatSize(memory))));
+  const updateProcesses = initTopProcesses(nodeName);
   const updateCores = createList(find('#cores ul'), core => core.name,
     (/** @type {{ name: string, percent: number | null }} */ { name, percent }) => h('li', {},
       h('span', { class: 'quiet' }, name),
@@ -151,8 +137,6 @@ export function initDetails(nodeName, addChart) {
       }
       updateFilesystems(node.filesystems);
       updateProcesses(node.processes);
-      find('#processes table').hidden = node.processes.length === 0;
-      find('#processes .empty').hidden = node.processes.length > 0;
 
       find('#cores').hidden = node.core_usage.length === 0;
       updateCores(node.core_usage.map(({ name, utilization }) =>

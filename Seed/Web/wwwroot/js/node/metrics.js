@@ -72,7 +72,7 @@ import { getFormatUnit } from '../lib/format.js';
  * @property {string[]} collector_warnings
  * @property {string} [coverage]
  * @property {{ from: string, to: string, short_reason: string }[]} outages
- * @property {{ pid: number, name: string, script?: string, count?: number, cpu: number, memory_bytes: number }[]} processes
+ * @property {import('./processes.js').Process[]} processes
  * @property {Metric[]} metrics
  * @property {HardwareComponent[]} hardware Faulty components come first.
  * @property {Filesystem[]} filesystems Sorted by fault status, then by descending utilization.

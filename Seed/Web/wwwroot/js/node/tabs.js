@@ -8,7 +8,7 @@ import { EMPTY_TEXTS } from '../workloads/empty-texts.js';
 import { createWorkloadTable, loadWorkloads } from '../workloads/tables.js';
 
 const POLL_INTERVAL_MS = 3 * SECOND;
-const TABS = ['metrics', 'storage', 'network', 'applications', 'containers', 'units', 'jobs'];
+const TABS = ['metrics', 'processes', 'storage', 'network', 'applications', 'containers', 'units', 'jobs'];
 
 /** @type {import('../workloads/tables.js').WorkloadKind[]} */
 const WORKLOAD_KINDS = ['applications', 'containers', 'units', 'jobs'];
@@ -17,7 +17,7 @@ let currentTab = TABS[0];
 
 /** Returns the selected tab. Unknown fragments, such as the skip link target, do not change the selection. */
 export function getTab() {
-  const name = location.hash.slice(1).replace(/^processes$/, '') || TABS[0];
+  const name = location.hash.slice(1) || TABS[0];
   return currentTab = TABS.includes(name) ? name : currentTab;
 }
 

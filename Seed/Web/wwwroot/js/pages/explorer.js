@@ -119,7 +119,7 @@ function renderActions(chart, title, isOverview) {
   if (isOverview) {
     const explore = () => choose('metric', [chart.metric]);
     const exploreButton = h('button', { class: className, 'aria-label': `Explore ${title}`, onclick: explore }, 'Explore');
-    if (!chart.metric.startsWith('program.')) {
+    if (!/^(program|user)\./.test(chart.metric)) {
       return [exploreButton];
     }
     const href = getRuleUrl(chart, title);

@@ -15,6 +15,7 @@ import { createChartGrid } from '../node/chart-grid.js';
 import { initDetails, renderHeader } from '../node/details.js';
 import { initDevice, isDevice } from '../node/device.js';
 import { findSeries, indexMetrics, mergeValues } from '../node/metrics.js';
+import { initProcessList } from '../node/processes.js';
 import { getTab, initTabs, setTabCount } from '../node/tabs.js';
 
 /** @typedef {import('../node/metrics.js').NodeDetail} NodeDetail */
@@ -82,7 +83,6 @@ function createView(initialNode) {
   let chartsRequest = Promise.resolve([]);
   /** @type {{ request: Promise<ChartSpec[]>, filter: string } | undefined} */
   let shown;
-  let scrollsToProcesses = location.hash === '#processes';
   const overview = createChartGrid(find('#charts'), name, removeChart);
   const devices = createChartGrid(find('#device-charts'), name);
   const details = initDetails(name, addChart);
@@ -206,12 +206,13 @@ function createView(initialNode) {
   changesButton.hidden = !hasHostMetrics() && !isDevice(node);
   find('#processes').hidden = !hasHostMetrics();
   if (!hasHostMetrics() && findSeries(index, 'application.up').length > 0) {
-    ['storage', 'network', 'containers', 'units'].forEach(tab => find(`#tabs [href="#${tab}"]`).hidden = true);
+    ['processes', 'storage', 'network', 'containers', 'units'].forEach(tab => find(`#tabs [href="#${tab}"]`).hidden = true);
     if (!location.hash && getAddedSelectors().length === 0) {
       history.replaceState(history.state, '', `${location.pathname}${location.search}#applications`);
     }
   }
   initTabs(name, initBoard(name, isDevice(node), getTab));
+  initProcessList(() => node, getTab);
   if (isDevice(node)) {
     initDevice(name);
   }
@@ -223,10 +224,6 @@ function createView(initialNode) {
     renderSample(sample) {
       renderHeader(sample);
       details.renderSample(sample);
-      if (scrollsToProcesses) {
-        scrollsToProcesses = false;
-        find('#processes').scrollIntoView({ block: 'nearest' });
-      }
     },
 
     /** @param {NodeDetail} latest */

@@ -1,0 +1,38 @@
+using ClusterMonitor.Messages.Metrics;
+
+namespace ClusterMonitor.Client.Formatting;
+
+/// <summary>Formats the rows of process lists. A row is one process, or the sum of the processes of a program.</summary>
+internal static class ProcessFormatter
+{
+    public const string EstimateLegend = "~ estimated";
+
+    /// <summary>Selects the series of a row whose account may be a person or a system account.</summary>
+    public const string AccountAttribute = "account";
+
+    /// <summary>Returns the PID, or null for a row of several processes, for which older agents report the PID of one member.</summary>
+    public static int? GetPid(int pid, int count) => count > 1 ? null : pid;
+
+    public static string FormatPid(int pid, int count) => GetPid(pid, count)?.ToString(CultureInfo.InvariantCulture) ?? "-";
+
+    public static string FormatMemory(long bytes, bool isEstimated)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        return string.Concat(isEstimated ? "~" : "", Quantity.Size(bytes, buffer));
+    }
+
+    /// <summary>Returns the explorer's metric that charts the program of a row.</summary>
+    /// <param name="isPerson">False for a system account, and for a stored row, which does not record the kind of account.</param>
+    public static string GetExplorerMetric(string name, string script, string user, bool isPerson)
+    {
+        var program = ProgramMetrics.GetProgramName(ProcessSample.FormatName(name, script));
+        var attribute = isPerson ? UserMetrics.Attribute : AccountAttribute;
+        return user.Length == 0 ? $"program {program}" : $"program {program}{{{attribute}={user}}}";
+    }
+
+    public static string FormatWarning(ProcessListWarning warning, int maxNames)
+    {
+        var omitted = warning.NodeCount - Math.Min(maxNames, warning.Nodes.Count);
+        return $"{string.Join(", ", warning.Nodes.Take(maxNames))}{(omitted > 0 ? $" and {omitted} more" : "")}: {warning.Message}";
+    }
+}
