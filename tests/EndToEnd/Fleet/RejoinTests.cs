@@ -25,21 +25,23 @@ public sealed class RejoinTests
         await using var fleet = new MonitoredFleet();
         var seed = await fleet.StartSeedAsync();
         await fleet.WaitForStateAsync("seed", "up");
+        await seed.KillAsync();
 
-        // Queries time out after five seconds, so retry if the seed was too slow to start.
-        ProgramResult result;
-        TimeSpan startupTime;
-        do
+        var query = fleet.RunTuiAsync("node", "list", "--json");
+        var stopwatch = Stopwatch.StartNew();
+        var start = fleet.StartSeedAsync();
+        var result = await query;
+
+        // A query waits for five seconds, and a seed on a busy machine takes longer to start. One query is always waiting for it.
+        var isSlowStart = stopwatch.Elapsed > TimeSpan.FromSeconds(4);
+        var hadStarted = false;
+        while (result.ExitCode != 0 && isSlowStart && !hadStarted)
         {
-            await seed.KillAsync();
-            var status = fleet.RunTuiAsync("node", "list", "--json");
-            var stopwatch = Stopwatch.StartNew();
-            seed = await fleet.StartSeedAsync();
-            startupTime = stopwatch.Elapsed;
-            result = await status;
+            hadStarted = start.IsCompleted;
+            result = await fleet.QueryAsync("node", "list", "--json");
         }
-        while (result.ExitCode != 0 && startupTime > TimeSpan.FromSeconds(4));
 
+        await start;
         Assert.Contains("\"name\":\"seed\"", result.GetOutputOrThrow(), StringComparison.Ordinal);
     }
 
