@@ -37,7 +37,7 @@ public sealed class CodeStyleTests
     /// <summary>Raw string literals and regular expressions are exempt because they cannot be wrapped.</summary>
     [Fact]
     public void Lines_do_not_exceed_the_max_length() => Violations.AssertNone(
-        from file in Repository.Sources.Concat(Repository.Scripts)
+        from file in Repository.Sources.Concat(Repository.Scripts).Concat(GetLintedPythonFiles())
         let raw = RawStringPattern.Matches(Repository.Read(file))
         from line in Regex.Matches(Repository.Read(file), $"^.{{{MaxLineLength + 1},}}$", RegexOptions.Multiline)
         where !line.Value.Contains("@\"", StringComparison.Ordinal)
@@ -113,4 +113,8 @@ public sealed class CodeStyleTests
                 && EmptyCatchAllPattern.IsMatch(Repository.Read(f))));
 
     private static bool IsProductCode(string file) => ProductDirectories.Any(folder => file.StartsWith(folder, StringComparison.Ordinal));
+
+    private static IEnumerable<string> GetLintedPythonFiles() => Repository.Files
+        .Where(file => file.EndsWith(".py", StringComparison.Ordinal))
+        .Except(Repository.ReadLines(".ci/linters/exempt.txt"));
 }
