@@ -8,8 +8,8 @@ day    stores a day of one node with 120 host series, without people and with 20
 month  stores 30 days with one sample per minute, and compares the seed's live heap in the last week with that in the first. The exit code
        is 1 if it grows by more than 2%
 
-Both run the production code in one process with a simulated clock, so other load on the machine does not affect the results. Requires a
-Release build of tests/Benchmarks, also in BASELINE. For CPU time, see the option --programs of agent-cost.py and seed-cost.py.
+Both run the production code in one process with a simulated clock. Use an idle machine, because raw samples expire during a slow
+compaction. Requires a Release build of tests/Benchmarks, also in BASELINE. For CPU time, see --programs in agent-cost.py and seed-cost.py.
 """
 
 import json

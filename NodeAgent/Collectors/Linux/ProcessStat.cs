@@ -27,7 +27,8 @@ internal readonly record struct ProcessName(long Low, long High)
 /// <summary>A subset of the fields in /proc/PID/stat. Times are in clock ticks and memory is in pages. See proc_pid_stat(5).</summary>
 internal readonly record struct ProcessStat(ProcessName Name, long CpuTicks, int Threads, long StartTicks, long ResidentPages)
 {
-    // PF_FORKNOEXEC and PF_KTHREAD in include/linux/sched.h.
+    // PF_EXITING, PF_FORKNOEXEC and PF_KTHREAD in include/linux/sched.h.
+    private const long ExitingFlag = 0x4;
     private const long ForkedFlag = 0x40;
     private const long KernelThreadFlag = 0x200000;
 
@@ -43,6 +44,9 @@ internal readonly record struct ProcessStat(ProcessName Name, long CpuTicks, int
     public bool IsForked { get; init; }
 
     public bool IsKernelThread { get; init; }
+
+    /// <summary>Gets whether the last thread is exiting or is a zombie, in which case the process has no memory.</summary>
+    public bool IsExiting { get; init; }
 
     /// <summary>
     /// Parses a line such as "8508 (name) S 1 ...". The name can contain spaces and parentheses, so it extends to the last closing
@@ -85,6 +89,7 @@ internal readonly record struct ProcessStat(ProcessName Name, long CpuTicks, int
             ChildCpuTicks = childCpuTicks,
             IsForked = (flags & ForkedFlag) != 0,
             IsKernelThread = (flags & KernelThreadFlag) != 0,
+            IsExiting = (flags & ExitingFlag) != 0 && threads <= 1,
         };
         return threads > 0 || residentPages == 0;
     }

@@ -2,11 +2,18 @@ namespace ClusterMonitor.NodeAgent.Collectors.Programs;
 
 /// <summary>
 /// Selects the main programs of a node. Each new name changes the node's schema, so a program must rank at the top for a while before it is
-/// followed, and it keeps its place until another one needs it.
+/// followed, and it keeps its place until another one needs it. Minor programs, which can change all the time, rarely displace others.
 /// </summary>
 internal sealed class ProgramSelector
 {
     public const int MaxPrograms = 12;
+
+    /// <summary>One minor program can displace another program in each period.</summary>
+    public const int MinorPeriodSeconds = 1200;
+
+    /// <summary>A program is not minor if it uses this much, grows, or is the largest or busiest.</summary>
+    private const double MajorCores = 0.5;
+    private const long MajorBytes = 1L << 30;
 
     private const int TopByMemory = 4;
     private const int TopByLongTermGrowth = 2;
@@ -24,6 +31,7 @@ internal sealed class ProgramSelector
     private readonly List<Candidate> _followed = [];
     private readonly List<Candidate> _running = [];
     private long? _lastUpdate;
+    private long _nextMinorDisplacement;
 
     public IEnumerable<ProgramId> Programs => _followed.Select(program => program.Id);
 
@@ -52,8 +60,18 @@ internal sealed class ProgramSelector
         foreach (var program in top)
         {
             var isEstablished = isFirstUpdate || now - program.TopSince >= MinTopSeconds;
-            if (isEstablished && !_followed.Contains(program) && (mayDisplace || _followed.Count < MaxPrograms))
+            if (!isEstablished || _followed.Contains(program))
             {
+                continue;
+            }
+
+            if (_followed.Count < MaxPrograms || (mayDisplace && IsMajor(program)))
+            {
+                Follow(program, now);
+            }
+            else if (mayDisplace && now >= _nextMinorDisplacement)
+            {
+                _nextMinorDisplacement = now + MinorPeriodSeconds;
                 Follow(program, now);
             }
         }
@@ -91,6 +109,11 @@ internal sealed class ProgramSelector
             top.Add(largest);
         }
     }
+
+    private bool IsMajor(Candidate program) =>
+        program.Cores >= MajorCores || program.MemoryBytes >= MajorBytes
+        || Math.Max(program.LongTermGrowth.Bytes, program.RecentGrowth.Bytes) >= MinGrowthBytes
+        || program == _running.MaxBy(other => other.MemoryBytes) || program == _running.MaxBy(other => other.Cores);
 
     private Candidate Track(ProgramReading reading, long now, long elapsed)
     {

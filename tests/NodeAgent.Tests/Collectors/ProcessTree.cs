@@ -24,6 +24,8 @@ internal sealed record FakeProcess(int Pid, string Name, string? CommandLine = n
 
     public bool IsForked { get; init; }
 
+    public bool IsZombie { get; init; }
+
     public string Cgroup { get; init; } = "";
 
     public string? WorkingDirectory { get; init; }
@@ -70,9 +72,10 @@ internal sealed class ProcessTree : IDisposable
         foreach (var process in processes)
         {
             var directory = $"proc/{process.Pid}";
+            var flags = (process.IsForked ? 0x40 : 0) | (process.IsZombie ? 0x4 : 0);
             Files.WithFile(
                     $"{directory}/stat",
-                    $"{process.Pid} ({process.Name}) S {process.Parent} 7 7 0 -1 {(process.IsForked ? 0x40 : 0)} 1 2 3 4 "
+                    $"{process.Pid} ({process.Name}) S {process.Parent} 7 7 0 -1 {flags} 1 2 3 4 "
                         + $"{process.CpuTicks} 0 {process.ChildCpuTicks} 0 20 0 1 0 {process.StartTicks} 1234 {process.ResidentPages} 0\n")
                 .WithFile($"{directory}/statm", $"90000 {process.ResidentPages} {process.SharedPages} 1 0 2 0\n")
                 .WithFile($"{directory}/status", $"Name:\t{process.Name}\nUid:\t{process.User}\t0\t0\t0\n")

@@ -99,6 +99,7 @@ public sealed class ProgramCollectorTests
     [InlineData(20, 10, 0)]
     [InlineData(9000, 0, 0)]
     [InlineData(1, 0, 2)]
+    [InlineData(1100, 0, 0)]
     public void A_growing_large_or_busy_program_has_a_series_within_two_minutes(long megabytes, long growthPerReading, double cores)
     {
         for (var seed = 0; seed < 8; seed++)

@@ -132,6 +132,18 @@ public sealed class ProgramTableTests : IDisposable
     }
 
     [Fact]
+    public void A_program_that_is_exiting_has_no_memory_instead_of_zero_bytes()
+    {
+        var job = new FakeProcess(100, "job") { ResidentPages = 900 };
+        _tree.With(job).Collect();
+        _tree.Files.WithFile("proc/100/statm", "0 0 0 0 0 0 0\n");
+        Assert.Equal(900 * PageSize, _tree.Collector.MeasureMemory(0).Bytes);
+
+        Assert.Empty(_tree.With(job with { IsZombie = true, ResidentPages = 0, CpuTicks = 50 }).Collect());
+        Assert.Equal([new ProgramReading(new ProgramId("job"), 0.5, MemoryBytes: null)], _tree.Collector.Programs.ToArray());
+    }
+
+    [Fact]
     public void The_same_script_of_two_people_is_two_rows()
     {
         _tree.With(

@@ -29,7 +29,11 @@ internal sealed class PoolEstimator(string procPath, CgroupTree cgroups)
         }
 
         var reader = new KernelTextReader(buffer[..length]);
-        reader.Skip(1);
+        if (reader.ReadInt64() == 0)
+        {
+            return 0; // The process has no address space, because it has exited since the scan.
+        }
+
         process.ResidentPages = Math.Min(reader.ReadInt64(), 1L << 42);
         return Math.Min(reader.ReadInt64(), process.ResidentPages);
     }

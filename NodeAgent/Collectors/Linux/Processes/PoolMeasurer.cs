@@ -66,8 +66,21 @@ internal sealed class PoolMeasurer(string procPath, HelperClient helper)
             return;
         }
 
-        _pools = [.. _waiting.Take(MaxPoolsPerRequest).Select(program => new Pool(program))];
-        _waiting.RemoveRange(0, _pools.Count);
+        _pools = [];
+        var programs = _waiting.Take(MaxPoolsPerRequest).ToList();
+        _waiting.RemoveRange(0, programs.Count);
+        foreach (var program in programs)
+        {
+            if (program.Processes.Count > 1)
+            {
+                _pools.Add(new Pool(program));
+            }
+            else
+            {
+                program.Pool.CancelMeasurement();
+            }
+        }
+
         _request = ReadAsync([.. _pools.SelectMany(pool => pool.Sample).Select(process => process.Pid)]);
     }
 

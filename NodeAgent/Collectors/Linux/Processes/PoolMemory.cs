@@ -67,6 +67,9 @@ internal sealed class PoolMemory
         }
     }
 
+    /// <summary>Makes a measurement due as soon as the program has several processes again.</summary>
+    public void CancelMeasurement() => _nextMeasurementTick = 0;
+
     public void EndMeasurement(PoolMeasurement measurement, long tick)
     {
         var share = measurement.DistinctShare ?? _distinctShare;

@@ -32,7 +32,12 @@ internal sealed class ProgramTable(ProcessSources sources)
         foreach (var process in scanner.Processes)
         {
             var account = sources.Users.Get(process.Identity);
-            GetProgram(process, account).Add(process, account);
+            var program = GetProgram(process, account);
+            program.AddCpuTime(process.Cpu.DeltaTicks);
+            if (!process.Stat.IsExiting)
+            {
+                program.Add(process, account);
+            }
         }
 
         for (var i = 0; i < scanner.ExitedTicks.Count; i++)

@@ -30,7 +30,6 @@ internal sealed class ProgramUsage(ProgramId id, ProgramName name)
         var user = account.IsPerson ? account.Owner : account.Name;
         _user = Processes.Count == 0 || _user == user ? user : UserMetrics.SystemAccounts;
         Processes.Add(process);
-        _cpuTicks += process.Cpu.DeltaTicks;
         _threads += process.Stat.Threads;
     }
 

@@ -25,7 +25,7 @@ internal sealed class WatchedProcessCollector(ProcessCollector source, WatchList
             {
                 isUncertain |= MayMatch(scanner.Identifier.Patterns[index], process);
             }
-            else if ((matches & (1UL << index)) != 0 && process.Stat.State != 'Z')
+            else if ((matches & (1UL << index)) != 0 && !process.Stat.IsExiting)
             {
                 count++;
             }
