@@ -15,6 +15,8 @@ internal sealed class WatchList
     /// <summary>Lies above the number of programs and users that can have series at one time.</summary>
     private const int MaxAlerting = 256;
 
+    private readonly Dictionary<string, List<ProgramId>> _alertingBySeed = new(StringComparer.Ordinal);
+
     private volatile IReadOnlyList<ProgramId> _alerting = [];
 
     private volatile object _commands = ImmutableArray<string>.Empty;
@@ -65,12 +67,16 @@ internal sealed class WatchList
         SetAliasTargets(_aliasTargets);
     }
 
-    public void SetAlerting(IEnumerable<AlertingProgram> programs) => _alerting =
-    [
-        .. programs.Where(entry => IsValidName(entry.Program + entry.User))
-            .Select(entry => new ProgramId(entry.Program, entry.User))
-            .Take(MaxAlerting),
-    ];
+    /// <param name="seedKey">Identifies the seed, because independent seeds have their own alerts.</param>
+    public void SetAlerting(IEnumerable<AlertingProgram> programs, string seedKey = "")
+    {
+        lock (_alertingBySeed)
+        {
+            _alertingBySeed[seedKey] =
+                [.. programs.Select(entry => new ProgramId(entry.Program, entry.User)).Where(id => IsValidName(id.Name + id.User))];
+            _alerting = [.. _alertingBySeed.Values.SelectMany(list => list).Distinct().Take(MaxAlerting)];
+        }
+    }
 
     public void SetAliasTargets(IReadOnlyList<string> names)
     {

@@ -64,7 +64,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Receive<WatchProcesses>(watch =>
         {
             _state.WatchList.Update(watch.Commands, watch.Units, watch.Programs);
-            _state.WatchList.SetAlerting(watch.Alerting);
+            _state.WatchList.SetAlerting(watch.Alerting, _settings.SeedKey);
             _state.LogRules?.Assign(_settings.SeedKey, watch.Logs);
             _session.HasWatchList = true;
         });
@@ -464,6 +464,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             case TimerKind.WatchList when !_session.HasWatchList && _seed is not null:
                 // A restarted seed sends no list if its last rule was removed while it was down.
                 _state.LogRules?.Assign(_settings.SeedKey, []);
+                _state.WatchList.SetAlerting([], _settings.SeedKey);
                 break;
             case TimerKind.Backlog:
                 _sendBudget = _settings.BacklogBatchSize;

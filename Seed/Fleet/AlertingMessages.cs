@@ -4,10 +4,12 @@ namespace ClusterMonitor.Seed.Fleet;
 internal sealed record ShutdownToleranceChanged(Func<string, IReadOnlyDictionary<string, string>, long> GetMs);
 
 /// <summary>
-/// Specifies the processes and units that the rules require agents to monitor. Sent at startup and whenever the rules file changes.
+/// Specifies what agents must monitor for the rules and the open alerts. Sent at startup and whenever that changes.
 /// </summary>
 /// <param name="GetWatchList">Returns the watch list for a node name and its labels. Can be called from any thread.</param>
-internal sealed record ProcessWatchListChanged(Func<string, IReadOnlyDictionary<string, string>, WatchProcesses> GetWatchList);
+/// <param name="GetAlerting">Returns the programs and users with an open alert for a node ID. Can be called from any thread.</param>
+internal sealed record ProcessWatchListChanged(
+    Func<string, IReadOnlyDictionary<string, string>, WatchProcesses> GetWatchList, Func<string, IEnumerable<AlertingProgram>> GetAlerting);
 
 /// <summary>Contains the check assignments, keyed by node ID. Nodes without an entry have no checks.</summary>
 internal sealed record CheckAssignmentsChanged(IReadOnlyDictionary<string, ChecksAssigned> Assignments);

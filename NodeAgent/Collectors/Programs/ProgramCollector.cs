@@ -110,6 +110,13 @@ internal sealed class ProgramCollector(IProgramSource source, WatchList watched)
 
         // A series without values means that the program has exited, which is not true of one that has a new name.
         _selected.UnionWith(watched.Alerting.Where(program => program.Name.Length > 0 && !HasNewIdentity(program)));
+        if (watched.Alerting.Count > 0)
+        {
+            // An alert without a user can belong to a query that sums the series of all people.
+            var summed = _running.Select(program => program.Id).Where(id => watched.Alerting.Contains(new ProgramId(id.Name)));
+            _selected.UnionWith(summed.Take(NamedProgramSelector.MaxProgramsOfPeople));
+        }
+
         if (_selected.Count == _programs.Count && _programs.TrueForAll(_selected.Contains))
         {
             return false;

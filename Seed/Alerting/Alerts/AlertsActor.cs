@@ -325,6 +325,7 @@ internal sealed class AlertsActor : WriteBehindActor<AlertsState>
     private void ReloadRules()
     {
         var hasReloaded = _rules.TryReload(_isEvaluating, _leader.OnRulesChanged);
+        _rules.UpdateWatchLists();
         _seedMonitor.PollProblems(Now);
         UpdateIsolation();
         if (_peers.IsFollower && (hasReloaded || _publisher.IsOutdated))

@@ -10,6 +10,8 @@ internal sealed class RuleDistributor(
     private readonly RulesReloader _reloader = new(dependencies.Config, log);
     private readonly IActorRef _owner = context.Self;
     private readonly IActorRef _deadMansSwitch = StartDeadMansSwitch(context, dependencies);
+    private RuleSet? _watchingRules;
+    private (RuleSet Rules, AlertingPrograms Programs)? _sentWatches;
 
     public bool HasChanges => _reloader.HasChanges;
 
@@ -34,12 +36,26 @@ internal sealed class RuleDistributor(
             dependencies.Reports.Tell(new QuotasUpdated(rules.Quotas), _owner);
             UpdateDeadMansSwitch(isLeader);
             dependencies.Membership.Tell(DefaultRules.GetShutdownTolerance(rules), _owner);
-            dependencies.Nodes.Tell(new ProcessWatchListChanged(rules.WithOnlyWatchingRules().GetWatchList), _owner);
+            _watchingRules = rules.WithOnlyWatchingRules();
             if (isLeader)
             {
                 onLeaderRulesChanged();
             }
         }
+    }
+
+    /// <summary>Sends the watch lists if the rules or the open alerts have changed them. Each seed supplies its own agents.</summary>
+    public void UpdateWatchLists()
+    {
+        var programs = new AlertingPrograms(engine.State.OpenAlerts.Values, engine.Evaluator.Rules);
+        if (_watchingRules is not { } rules
+            || (_sentWatches is { } sent && ReferenceEquals(sent.Rules, rules) && sent.Programs.HasSameEntries(programs)))
+        {
+            return;
+        }
+
+        _sentWatches = (rules, programs);
+        dependencies.Nodes.Tell(new ProcessWatchListChanged(rules.GetWatchList, programs.GetList), _owner);
     }
 
     /// <summary>Only the leader sends heartbeats.</summary>

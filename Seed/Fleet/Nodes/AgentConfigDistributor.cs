@@ -9,13 +9,13 @@ internal sealed class AgentConfigDistributor(IReadOnlyDictionary<string, NodeReg
 
     private Queue<NodeRegistryEntry> _pendingAnnouncements = [];
     private string _announcedAddress = "";
-    private ProcessWatchListChanged _processWatches = new((_, _) => new WatchProcesses());
+    private ProcessWatchListChanged _processWatches = new((_, _) => new WatchProcesses(), _ => []);
     private KnownSeeds? _seedList;
     private CheckAssignmentsChanged? _checkAssignments;
 
     public void SendAll(string nodeId, NodeRegistryEntry node)
     {
-        SendProcessWatches(node);
+        SendProcessWatches(node, isNewConnection: true);
         SendCheckAssignments(nodeId, node, isNewConnection: true);
         SendSeedList(node);
     }
@@ -64,9 +64,9 @@ internal sealed class AgentConfigDistributor(IReadOnlyDictionary<string, NodeReg
     }
 
     /// <summary>
-    /// Sends the processes that alert rules require the agent to count. An empty list is only sent to clear a previous non-empty list.
+    /// Sends the watch list if it differs from the last one, and after each handshake. An empty list is only sent to clear another one.
     /// </summary>
-    public void SendProcessWatches(NodeRegistryEntry node)
+    public void SendProcessWatches(NodeRegistryEntry node, bool isNewConnection = false)
     {
         if (node.Admission is not { } admission)
         {
@@ -74,10 +74,10 @@ internal sealed class AgentConfigDistributor(IReadOnlyDictionary<string, NodeReg
         }
 
         var watch = _processWatches.GetWatchList(admission.Hello.Name, AssignedLabels.Merge(admission.Hello, admission.AssignedLabels));
-        var hasWatches = watch.Commands.Count + watch.Units.Count + watch.Programs.Count + watch.Logs.Count > 0;
-        if (hasWatches || node.HasProcessWatches)
+        watch.Alerting.AddRange(_processWatches.GetAlerting(admission.Hello.NodeId));
+        if (!watch.Equals(node.ProcessWatches) || (isNewConnection && watch.CalculateSize() > 0))
         {
-            node.HasProcessWatches = hasWatches;
+            node.ProcessWatches = watch;
             admission.Agent.Tell(watch, registry);
         }
     }

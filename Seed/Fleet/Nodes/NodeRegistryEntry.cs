@@ -12,7 +12,7 @@ internal sealed class NodeRegistryEntry
     /// <summary>The latest reading of a device, which is resent if its aggregate moves to another seed.</summary>
     public DeviceValues? DeviceValues { get; set; }
 
-    public bool HasProcessWatches { get; set; }
+    public WatchProcesses ProcessWatches { get; set; } = new();
 
     /// <summary>The checks last sent to the agent, or null if none have been sent.</summary>
     public ChecksAssigned? Checks { get; set; }

@@ -75,6 +75,12 @@ internal sealed class AlertTextRenderer(
             text += $" ({FreeTextTruncator.Truncate(target)})";
         }
 
+        if (ProgramSubject.ReadsMemory(state.Rule.Condition) && node.LatestSample is { } latest
+            && instance?.Program?.IsMemoryEstimated(latest) is true)
+        {
+            text += " (estimate)";
+        }
+
         return instance is { MissingNodes.Length: > 0 } ? $"{text}; missing: {instance.MissingNodes}" : text;
     }
 

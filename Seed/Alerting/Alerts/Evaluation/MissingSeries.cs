@@ -46,8 +46,24 @@ internal static class MissingSeries
             return MissingReason.Unknown;
         }
 
-        return IsFailing(latest, collector) ? MissingReason.SourceFailed : MissingReason.Stopped;
+        if (IsFailing(latest, collector))
+        {
+            return MissingReason.SourceFailed;
+        }
+
+        var isPending = metric.Name == ProgramMetrics.Memory
+            && ProgramSubject.Find(metric.Name, metric.Attributes)?.IsMemoryPending(latest) is true;
+        return isPending ? MissingReason.Unknown : MissingReason.Stopped;
     }
+
+    /// <summary>
+    /// Returns whether the agent may not have applied the list of alerting programs yet, or cannot read them. It receives the list with
+    /// each handshake, and applies it within 10 s.
+    /// </summary>
+    public static bool AreProgramsUnavailable(NodeEvaluationState node) =>
+        node is not { LatestSample: { } latest, LatestSampleAtMs: { } sampledMs, ConnectedSinceMs: { } connectedMs }
+        || sampledMs - connectedMs < RuleEvaluator.StaleTimeoutMs
+        || IsFailing(latest, CollectorNames.Programs);
 
     /// <summary>Returns whether a metric is absent from a node's schema because its source cannot be read.</summary>
     public static bool IsUnavailable(NodeEvaluationState node, string? metric)
@@ -56,6 +72,11 @@ internal static class MissingSeries
         if (KubernetesObjects.IsMetric(metric) && node.LatestSample is { } latest)
         {
             return KubernetesSeries.ForSchema(latest.Schema).UpMetrics.Any(up => GetReason(up, latest) == MissingReason.SourceFailed);
+        }
+
+        if (metric is not null && GetCollector(metric) == CollectorNames.Programs)
+        {
+            return AreProgramsUnavailable(node);
         }
 
         return node.IsDeviceMetricUnavailable(metric);
@@ -78,7 +99,7 @@ internal static class MissingSeries
             return CollectorNames.Containers;
         }
 
-        if (ProgramMetrics.IsProgramMetric(metric))
+        if (ProgramMetrics.IsProgramMetric(metric) || UserMetrics.IsUserMetric(metric))
         {
             return CollectorNames.Programs;
         }

@@ -116,7 +116,20 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
                 isTrue = null;
             }
 
-            if (isTrue is false && !hasValue && state.IsFiring && IsProgramUnmeasured(entry.Instance, node))
+            var program = isTrue is false && !hasValue && state.IsFiring ? entry.Instance.Program : null;
+            if (program is null || node == Fleet || (node.LatestSample is { } latest && program.IsFollowed(latest)))
+            {
+                entry.Instance.MissingSinceMs = null;
+                if (program is not null && IsMemoryPending(program, condition, node))
+                {
+                    isTrue = null;
+                }
+            }
+            else if (MayBeFollowedAgain(entry.Instance, node, now))
+            {
+                isTrue = null;
+            }
+            else
             {
                 transitions.Record(node, entry.Instance, state, state.Remove(now.MonotonicMs));
                 continue;
@@ -174,10 +187,13 @@ internal sealed class QueryResultEvaluator(IReadOnlyDictionary<string, NodeEvalu
             || gaps.Any(gap => gap.LastValueMs >= sinceMs && QuerySubject.MayContribute(gap.Labels, entry.Instance.Target.Attributes));
     }
 
-    /// <summary>Returns whether a result is missing because the agent no longer follows its program, which is not a recovery.</summary>
-    private static bool IsProgramUnmeasured(RuleInstance instance, NodeEvaluationState node) =>
-        instance.QueriedProgram is { } program && node.LatestSample is { } latest
-        && latest.Schema.IndexOf(ProgramMetrics.DescribeMemory(program)) < 0;
+    private static bool IsMemoryPending(ProgramSubject program, QueryCondition condition, NodeEvaluationState node) =>
+        ProgramSubject.ReadsMemory(condition) && node.LatestSample is { } latest && program.IsMemoryPending(latest);
+
+    /// <summary>A restarted agent has no series for a program until it has applied the list of alerting programs.</summary>
+    private static bool MayBeFollowedAgain(RuleInstance instance, NodeEvaluationState node, ClockReading now) =>
+        now.MonotonicMs - (instance.MissingSinceMs ??= now.MonotonicMs) < RuleEvaluator.StaleTimeoutMs
+        || MissingSeries.AreProgramsUnavailable(node);
 
     private void TrackFailure(Rule rule, QueryRuleResult result, ClockReading now)
     {

@@ -138,12 +138,10 @@ internal sealed class RuleCoverage(RuleEvaluator evaluator, IReadOnlyList<Rule> 
             return null;
         }
 
-        if (RulePrograms.Find(condition).FirstOrDefault() is { } program)
+        if (RulePrograms.Find(condition).FirstOrDefault() is { } program
+            && Series.Find(rule, rule.Metric, series => series.Attribute(ProgramMetrics.Attribute) == program) is null)
         {
-            return RuleWarning.ForRule(
-                rule.Name,
-                "attributes",
-                $"no node reports the program \"{program}\" yet; agents follow it within 10 s if `process list` shows that name");
+            return RuleWarning.ForRule(rule.Name, "attributes", DescribeMissingProgram(program));
         }
 
         if (GetDefaultCondition(rule) is { } inherited && Series.Find(rule, rule.Metric, inherited.Matches) is null)
@@ -164,6 +162,16 @@ internal sealed class RuleCoverage(RuleEvaluator evaluator, IReadOnlyList<Rule> 
             ? $"none of the nodes that the rule applies to reports \"{condition.Metric}\""
             : $"no node reports \"{condition.Metric}\"{FormatHint(condition.Metric)}";
         return RuleWarning.ForRule(rule.Name, "metric", detail);
+    }
+
+    /// <summary>An agent reports an error if the name is one that a running program had before version 0.8.0.</summary>
+    private string DescribeMissingProgram(string program)
+    {
+        var error = evaluator.Nodes.SelectMany(node => node.FailedCollectors)
+            .FirstOrDefault(error => error.Collector == CollectorNames.Programs && error.Subject == program);
+        return error is null
+            ? $"no node reports the program \"{program}\" yet; agents follow it within 10 s if `process list` shows that name"
+            : $"no node reports the {error.Text}";
     }
 
     private string FormatHint(string metric) =>

@@ -1,6 +1,3 @@
-using ClusterMonitor.Seed.Alerting.Alerts.Conditions;
-using ClusterMonitor.Seed.PromQL;
-
 namespace ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
 
 /// <summary>The condition state, trend and moving average of one rule for one instance on a node.</summary>
@@ -25,16 +22,9 @@ internal sealed class RuleInstance(RuleTarget target, ConditionState state)
     public string MissingNodes { get; set; } = "";
 
     /// <summary>The container, unit or program that the series describes, such as <c>container web</c>, or null.</summary>
-    public string? Workload => Target.Attributes
-        .Where(a => a.Key is "container" or "unit" || ProgramMetrics.IsProgramMetric(State.Rule.Metric))
-        .Select(a => $"{a.Key} {a.Value}")
-        .FirstOrDefault();
+    public string? Workload => Program?.ToString()
+        ?? Target.Attributes.Where(a => a.Key is "container" or "unit").Select(a => $"{a.Key} {a.Value}").FirstOrDefault();
 
-    /// <summary>The program that the result of a query rule describes, or null for other results and rules.</summary>
-    public string? QueriedProgram => State.Rule.Condition is QueryCondition query && query.Selectors.Any(IsProgramSelector)
-        ? Target.Attributes.FirstOrDefault(a => a.Key == ProgramMetrics.Attribute).Value
-        : null;
-
-    private static bool IsProgramSelector(SeriesSelector selector) =>
-        ProgramMetrics.IsProgramMetric(selector.MetricName?.Replace('_', '.') ?? "");
+    /// <summary>The program or user that the series or query result describes, or null.</summary>
+    public ProgramSubject? Program => ProgramSubject.Find(State.Rule.Condition, Target.Attributes);
 }

@@ -46,9 +46,9 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
             return $"application {application} is no longer monitored";
         }
 
-        if (ProgramMetrics.IsProgramMetric(metric) && attributes.ToList() is [var program])
+        if (ProgramSubject.Find(metric, attributes) is { } program)
         {
-            return DescribeUnmeasuredProgram(program.Value);
+            return DescribeUnmeasuredProgram(program);
         }
 
         if (metric == CollectorErrorSeries.Metric && attributes.ToList() is [var source])
@@ -114,14 +114,14 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
         }
     }
 
-    /// <summary>An agent stops following a program when another one needs its place, even if it is still running.</summary>
-    private static string DescribeUnmeasuredProgram(string program) =>
-        $"program {program} is no longer measured, so its state is unknown";
+    /// <summary>An agent before 0.8.0 can stop following a running program, and later ones do not keep its former name.</summary>
+    private static string DescribeUnmeasuredProgram(ProgramSubject program) => $"{program} is no longer measured, so its state is unknown";
 
     private static string GetReason(RuleInstance? instance, ConditionState state, ConditionTransition step) => step switch
     {
         ConditionTransition.Cleared => "cleared",
-        ConditionTransition.Removed when instance?.QueriedProgram is { } program => DescribeUnmeasuredProgram(program),
+        ConditionTransition.Removed when state.Rule.Condition is QueryCondition && instance?.Program is { } program =>
+            DescribeUnmeasuredProgram(program),
         ConditionTransition.Removed when instance is { MissingSinceMs: null, Workload: { } workload } => $"{workload} is no longer running",
         ConditionTransition.Removed => DescribeEndedSeries(state.Rule.Metric, instance?.Target.Attributes ?? []),
         _ => "",
