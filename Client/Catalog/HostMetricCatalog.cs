@@ -78,6 +78,7 @@ internal static class HostMetricCatalog
             Label = "OOM kills",
             WhenPositive = "a node is out of memory and kills processes",
         },
+        CreateFlag(ReasonMetrics.HostMetric, "a node's fault has the given reason", "cause", "fault", "reason"),
         new("system.paging.usage", "Swap space by state", "By", "state")
         {
             Label = "swap {state=used}",

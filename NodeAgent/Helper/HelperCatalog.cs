@@ -24,6 +24,7 @@ internal static class HelperCatalog
         new("disks", ReadDiskHealthTask.RunAsync),
         new(ReadHaproxyStatsTask.Name, ReadHaproxyStatsTask.RunAsync),
         new(ReadProcessMemoryTask.Name, ReadProcessMemoryTask.RunAsync),
+        new(ReadOomKillsTask.Name, ReadOomKillsTask.RunAsync),
         new("pools", ReadZfsPoolsTask.RunAsync),
         new(ListSocketsTask.Name, ListSocketsTask.RunAsync),
         new(ReadDeviceMapperTask.Name, ReadDeviceMapperTask.RunAsync),

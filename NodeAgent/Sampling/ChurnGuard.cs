@@ -58,7 +58,7 @@ internal sealed class ChurnGuard
     /// <summary>Dropping a new series of these metrics would suppress a default alert or its reason.</summary>
     private static bool IsFailureMetric(string name) => name is "application.up" or "systemd.unit.failed" or "systemd.unit.crashes"
         or "container.oom_kills" or "container.restarts" or "container.crashed" or "container.unhealthy"
-        or "systemd.unit.oom_killed" or ReasonMetrics.ContainerMetric or ReasonMetrics.UnitMetric
+        or "systemd.unit.oom_killed" or ReasonMetrics.HostMetric or ReasonMetrics.ContainerMetric or ReasonMetrics.UnitMetric
         or "kubernetes.workload.unavailable" or "kubernetes.workload.pods_pending" or "kubernetes.workload.rollout_stuck"
         or "kubernetes.job.failed" or "kubernetes.node.not_ready" or "kubernetes.reason"
         or "kubernetes.workload.stalled" or "kubernetes.node.degraded";

@@ -63,9 +63,10 @@ internal sealed class LinuxMachine(
         var network = new NetDevCollector(_procPath, _sysPath);
         var filesystems = new FilesystemCollector(root, helper, hardware, time);
         var processes = new ProcessCollector(ProcessSources, watched);
+        var victims = new OomVictimTracker(root, ProcessSources, processes.Scanner);
         return
         [
-            .. LxcGuest.IsGuest(root) ? CreateGuestCollectors() : CreateHostCollectors(helper, hardware, filesystems, oomKills),
+            .. LxcGuest.IsGuest(root) ? CreateGuestCollectors() : CreateHostCollectors(helper, hardware, filesystems, oomKills, victims),
             filesystems,
             new FilesystemHealthCollector(root, filesystems, hardware),
             new ExpectedMountCollector(root, filesystems, hardware),
@@ -80,7 +81,7 @@ internal sealed class LinuxMachine(
             new ProgramCollector(processes, watched),
             new WatchedProcessCollector(processes, watched),
             new UpdatesCollector(root, helper, time),
-            new CgroupCollector(root, _containerNameResolver) { OomKills = oomKills },
+            new CgroupCollector(root, _containerNameResolver) { OomKills = oomKills, OomVictims = victims },
             new CgroupCollector(root, _containerNameResolver, watched),
             new UnitCollector("systemd", _systemd, watched),
             new DiskWriterCollector(root, _containerNameResolver),
@@ -111,12 +112,16 @@ internal sealed class LinuxMachine(
 
     /// <summary>Creates the collectors whose sources describe the whole host, even when they are read in an LXC guest.</summary>
     private List<ICollector> CreateHostCollectors(
-        HelperClient helper, HardwareInventory hardware, FilesystemCollector filesystems, OomKillTracker oomKills) =>
+        HelperClient helper,
+        HardwareInventory hardware,
+        FilesystemCollector filesystems,
+        OomKillTracker oomKills,
+        OomVictimTracker victims) =>
     [
         new StatCollector(_procPath),
         new LoadavgCollector(_procPath),
         new MeminfoCollector(_procPath),
-        new VmstatCollector(_procPath, oomKills),
+        new VmstatCollector(_procPath, oomKills) { OomVictims = victims },
         new DiskstatsCollector(_procPath, _sysPath),
         new DiskStallCollector(_procPath, _sysPath),
         new PressureCollector(_procPath),

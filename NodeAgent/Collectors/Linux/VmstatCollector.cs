@@ -27,13 +27,17 @@ internal sealed class VmstatCollector(string procPath, OomKillTracker? oomKills 
 
     private readonly KernelFile _swapsFile = new($"{procPath}/swaps", initialBufferSize: 512);
     private readonly OomKillTracker? _oomKills = oomKills is { IsSupported: true } ? oomKills : null;
-    private (ImmutableArray<MetricDescriptor> Counters, ImmutableArray<MetricDescriptor> Units) _sources;
+    private (ImmutableArray<MetricDescriptor> Counters, ImmutableArray<MetricDescriptor> Units, int VictimVersion) _sources;
+    private ImmutableArray<MetricDescriptor> _victimDescriptors = [];
+    private (long Host, long Limit) _reportedKills;
     private ImmutableArray<MetricDescriptor> _descriptors = Counters;
     private bool _swapsOnlyToZram;
     private double _elapsedSeconds;
     private long _totalOomKills = MetricValue.Missing;
 
     public override ImmutableArray<MetricDescriptor> Descriptors => _descriptors;
+
+    public OomVictimTracker? OomVictims { get; init; }
 
     public static MetricDescriptor CreateOomKillDescriptor(string cause) =>
         MetricDescriptor.Of(Counters[OomKillColumn].Name, "{process}", MetricKind.Counter, 0, ("cause", cause));
@@ -48,28 +52,41 @@ internal sealed class VmstatCollector(string procPath, OomKillTracker? oomKills 
         base.Read(tick);
         _elapsedSeconds += tick.Elapsed.TotalSeconds;
         _oomKills?.Update(_totalOomKills, (long)_elapsedSeconds);
+        OomVictims?.Update(_totalOomKills, (long)_elapsedSeconds);
 
         var counters = _swapsOnlyToZram ? ZramCounters : Counters;
         var units = _oomKills?.Units.Descriptors ?? [];
-        if (_sources != (counters, units))
+        var sources = (counters, units, OomVictims?.Version ?? 0);
+        if (_sources != sources)
         {
-            _sources = (counters, units);
-            _descriptors = _oomKills is null
-                ? counters
-                : [.. counters[..OomKillColumn], CreateOomKillDescriptor("host"), CreateOomKillDescriptor("limit"), .. units];
+            _sources = sources;
+            _victimDescriptors = [.. DescribeVictims()];
+            ImmutableArray<MetricDescriptor> kills = _oomKills is null
+                ? [counters[OomKillColumn]]
+                : [CreateOomKillDescriptor("host"), CreateOomKillDescriptor("limit"), .. units];
+            _descriptors = [.. counters[..OomKillColumn], .. kills, .. _victimDescriptors];
         }
     }
 
     public override void Write(Span<long> values)
     {
-        Values[..Counters.Length].CopyTo(values);
+        var isDelayed = OomVictims is { IsDelayingKills: true };
+        if (!isDelayed)
+        {
+            _reportedKills = _oomKills is null || _totalOomKills == MetricValue.Missing
+                ? (_totalOomKills, MetricValue.Missing)
+                : (_oomKills.HostKills, _oomKills.LimitKills);
+        }
+
+        Values[..OomKillColumn].CopyTo(values);
+        values[OomKillColumn] = _reportedKills.Host;
         if (_oomKills is not null)
         {
-            var isCounted = _totalOomKills != MetricValue.Missing;
-            values[OomKillColumn] = isCounted ? _oomKills.HostKills : MetricValue.Missing;
-            values[OomKillColumn + 1] = isCounted ? _oomKills.LimitKills : MetricValue.Missing;
-            _oomKills.Units.Write(values[(OomKillColumn + 2)..]);
+            values[OomKillColumn + 1] = _reportedKills.Limit;
+            _oomKills.Units.Write(values[(OomKillColumn + 2)..], isDelayed);
         }
+
+        values.Slice(_descriptors.Length - _victimDescriptors.Length, _victimDescriptors.Length).Fill(1);
     }
 
     public override void Dispose()
@@ -109,5 +126,35 @@ internal sealed class VmstatCollector(string procPath, OomKillTracker? oomKills 
         }
 
         return hasZram;
+    }
+
+    private IEnumerable<MetricDescriptor> DescribeVictims()
+    {
+        const string Fault = ReasonMetrics.OomVictimFault;
+        if (_oomKills is null)
+        {
+            if (OomVictims?.Find(isAtLimit: null) is { } victim)
+            {
+                yield return ReasonMetrics.ForHost([], Fault, victim);
+            }
+
+            yield break;
+        }
+
+        foreach (var cause in (string[])["host", "limit"])
+        {
+            if (OomVictims?.Find(isAtLimit: cause == "limit") is { } victim)
+            {
+                yield return ReasonMetrics.ForHost([("cause", cause)], Fault, victim);
+            }
+        }
+
+        foreach (var unit in _oomKills.Units.Names)
+        {
+            if (OomVictims?.Find(isAtLimit: true, unit) is { } victim)
+            {
+                yield return ReasonMetrics.ForUnit(unit, Fault, victim);
+            }
+        }
     }
 }

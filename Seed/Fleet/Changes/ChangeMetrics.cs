@@ -23,7 +23,7 @@ internal static class ChangeMetrics
         "system.linux.memory.page_cache" or "system.linux.boot_time" or "system.linux.clock.max_error"
             or "system.linux.clock.estimated_error" => false,
         UserMetrics.Cpu or UserMetrics.Memory or ProgramMetrics.MemoryEstimated => false,
-        ReasonMetrics.ContainerMetric or ReasonMetrics.UnitMetric or "systemd.unit.oom_killed" => false,
+        ReasonMetrics.HostMetric or ReasonMetrics.ContainerMetric or ReasonMetrics.UnitMetric or "systemd.unit.oom_killed" => false,
         ApplicationErrorMetric.Name or "job.exit_code" or "kubernetes.reason" or HistogramColumns.SummedMetric => false,
         "system.updates.waiting" or "system.updates.security" or "postgresql.transactions.id_age" => false,
 

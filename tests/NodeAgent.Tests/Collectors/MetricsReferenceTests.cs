@@ -152,7 +152,7 @@ public sealed class MetricsReferenceTests : IDisposable
             ("containers", [ContainerSeries.CreateCrashDescriptor("shop/web")]),
             ("containers", [ReasonMetrics.ForContainer([("container", "shop/web"), ("namespace", "shop")], "x", "x")]),
             ("vmstat", [VmstatCollector.CreateOomKillDescriptor("host"), OomKilledUnits.CreateDescriptor("x")]),
-            ("vmstat", [ReasonMetrics.ForUnit("x", "x", "x")]),
+            ("vmstat", [ReasonMetrics.ForUnit("x", "x", "x"), ReasonMetrics.ForHost([("cause", "x")], "x", "x")]),
             ("systemd", [ReasonMetrics.ForUnit("x", "x", "x")]),
             ("containers", ContainerSeries.CreateNetworkDescriptors("shop/web")),
             ("units", ContainerSeries.CreateDescriptors("x", isUnit: true)),

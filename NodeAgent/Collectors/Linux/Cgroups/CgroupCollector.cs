@@ -56,6 +56,8 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     /// <summary>Gets the source of the causes of OOM kills, or null if they are not reported.</summary>
     public OomKillTracker? OomKills { get; init; }
 
+    public OomVictimTracker? OomVictims { get; init; }
+
     private long NowSeconds => (long)_elapsedSeconds;
 
     public void Read(in CollectorTick tick)
@@ -132,7 +134,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         }
     }
 
-    public void Write(Span<long> values) => _series.Write(values, _selector.OmittedCount);
+    public void Write(Span<long> values) => _series.Write(values, _selector.OmittedCount, OomVictims is { IsDelayingKills: true });
 
     // Restarts and OOM kills are events, so they are attributed to the second in which they are detected.
     public bool IsSlow(int column) => Descriptors[column].Name.Split('.')[^1] is "throttled_time" or "io";
@@ -242,13 +244,14 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         }
     }
 
-    /// <summary>Returns true if the cause of a container's last OOM kill changed.</summary>
+    /// <summary>Returns true if the cause or the victim of a container's last OOM kill changed.</summary>
     private bool ExplainOomKills()
     {
         var hasChanged = false;
         foreach (var container in _containers)
         {
             hasChanged |= container.ExplainOomKill(OomKills);
+            hasChanged |= container.UpdateOomVictim(OomVictims);
         }
 
         return hasChanged;

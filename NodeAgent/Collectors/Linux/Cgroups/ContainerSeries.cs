@@ -87,7 +87,8 @@ internal sealed class ContainerSeries(bool isUnit)
         }
     }
 
-    public void Write(Span<long> values, int omittedCount)
+    /// <param name="areKillsDelayed">Whether new OOM kills must not be reported yet.</param>
+    public void Write(Span<long> values, int omittedCount, bool areKillsDelayed)
     {
         var index = 0;
         foreach (var container in _containers)
@@ -100,7 +101,7 @@ internal sealed class ContainerSeries(bool isUnit)
             values[index++] = usage.BytesRead;
             values[index++] = usage.BytesWritten;
             values[index++] = container.Restarts;
-            values[index++] = container.OomKills;
+            values[index++] = container.ReportOomKills(areKillsDelayed);
         }
 
         foreach (var container in _containersWithNetwork)
@@ -144,6 +145,11 @@ internal sealed class ContainerSeries(bool isUnit)
         if (container.OomReason is { } oomReason)
         {
             yield return ReasonMetrics.ForContainer(GetAttributes(container.Name!), ReasonMetrics.OomFault, oomReason);
+        }
+
+        if (container.OomVictim is { } victim)
+        {
+            yield return ReasonMetrics.ForContainer(GetAttributes(container.Name!), ReasonMetrics.OomVictimFault, victim);
         }
     }
 

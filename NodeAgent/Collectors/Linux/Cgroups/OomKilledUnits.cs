@@ -9,6 +9,9 @@ internal sealed class OomKilledUnits
 
     private readonly SortedDictionary<string, (string Reason, long Time)> _killsByUnit = new(StringComparer.Ordinal);
     private long _now;
+    private long _reportedUntil = -1;
+
+    public IEnumerable<string> Names => _killsByUnit.Keys;
 
     /// <summary>Gets the series. The same array is returned until they change.</summary>
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
@@ -42,8 +45,14 @@ internal sealed class OomKilledUnits
         }
     }
 
-    public void Write(Span<long> values)
+    /// <param name="isDelayed">Whether new kills must not be reported yet.</param>
+    public void Write(Span<long> values, bool isDelayed = false)
     {
+        if (!isDelayed)
+        {
+            _reportedUntil = _now;
+        }
+
         if (_killsByUnit.Count == 0)
         {
             return;
@@ -51,7 +60,7 @@ internal sealed class OomKilledUnits
 
         foreach (var (index, kill) in _killsByUnit.Values.Index())
         {
-            values.Slice(2 * index, 2).Fill(_now - kill.Time < FlagSeconds ? 1 : 0);
+            values.Slice(2 * index, 2).Fill(kill.Time <= _reportedUntil && _now - kill.Time < FlagSeconds ? 1 : 0);
         }
     }
 

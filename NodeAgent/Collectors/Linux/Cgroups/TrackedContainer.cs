@@ -18,6 +18,8 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
     private long _pendingOomKills;
     private long? _lastUnhealthyAt;
     private long _previousOomKills;
+    private long _reportedOomKills = MetricValue.Missing;
+    private string? _lastOomKillId;
     private long _previousCpuMicroseconds;
     private long _memoryLimitBytes;
     private long? _lastOomKillAt;
@@ -90,6 +92,9 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
     /// <summary>Gets the cause of the last OOM kill, or null if it is unknown.</summary>
     public string? OomReason { get; private set; }
 
+    /// <summary>Gets the program and the user of the last OOM kill, or null if they are unknown.</summary>
+    public string? OomVictim { get; private set; }
+
     /// <summary>Creates an entry for a restarting, crashed or dead container whose cgroup was not discovered.</summary>
     public static TrackedContainer CreateWithoutCgroup(CgroupTree tree, string name, long now, string id = "") =>
         new(tree, new Cgroup(new CgroupName(CgroupKind.Docker, id), ""), now)
@@ -140,8 +145,28 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
         var previous = OomReason;
         var cgroup = id == Cgroup.Name.Id ? Cgroup : new Cgroup(Cgroup.Name with { Id = id }, "");
         OomReason = tracker?.ExplainContainerKill(cgroup, _memoryLimitBytes);
+        _lastOomKillId = id;
         _unexplainedOomKillId = null;
         return OomReason != previous;
+    }
+
+    /// <summary>Returns true if <see cref="OomVictim"/> changed.</summary>
+    public bool UpdateOomVictim(OomVictimTracker? victims)
+    {
+        var previous = OomVictim;
+        OomVictim = _lastOomKillId is null ? null : victims?.Find(isAtLimit: null, _lastOomKillId);
+        return OomVictim != previous;
+    }
+
+    /// <summary>Returns <see cref="OomKills"/>, or the previous result while new kills are delayed.</summary>
+    public long ReportOomKills(bool isDelayed)
+    {
+        if (!isDelayed)
+        {
+            _reportedOomKills = OomKills;
+        }
+
+        return _reportedOomKills;
     }
 
     /// <param name="network">The network namespace to measure, or null to release it.</param>

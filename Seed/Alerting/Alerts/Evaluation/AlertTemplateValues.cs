@@ -46,6 +46,8 @@ internal static class AlertTemplateValues
         "reason" when instance is not null && WorkloadReason.Describe(instance.Target, node.AgentMetricsEvaluator) is { } cause => cause,
         "reason" when state.Rule.Metric == SeedMetrics.LagMetric => state.Value < CaughtUpSeconds ? "it is recovering" : node.Backlog,
         "reason" => ReasonFormatter.FormatCurrent(node.Reason),
+        "victim" when instance is not null && WorkloadReason.DescribeVictim(instance.Target, node.AgentMetricsEvaluator) is { } victim =>
+            victim,
         "source" when instance is not null && SeedProblemSeries.IsProblemMetric(state.Rule.Metric) =>
             SeedProblemSeries.GetSource(instance.Target),
         "warning" when node.Check is { IsUnassigned: true } or { IsRunUnconfirmed: true } => node.Reason,

@@ -23,9 +23,24 @@ internal static class WorkloadReason
             _ => null,
         };
 
-        string? Find(string metric, string fault) => evaluator.CompiledSchema?.Schema.Descriptors
-            .FirstOrDefault(series => series.Name == metric && series.Attribute(ReasonMetrics.FaultAttribute) == fault
-                && !target.Attributes.IsEmpty && target.Attributes.All(a => series.Attribute(a.Key) == a.Value))
-            ?.Attribute(ReasonMetrics.ReasonAttribute);
+        string? Find(string metric, string fault) => target.Attributes.IsEmpty ? null : FindReason(metric, fault, target, evaluator);
     }
+
+    /// <summary>Returns the program and the user of an OOM kill, or null if the metric does not count such kills.</summary>
+    public static string? DescribeVictim(RuleTarget target, NodeSampleEvaluator evaluator)
+    {
+        var metric = target.Rule.Metric switch
+        {
+            "container.oom_kills" when !target.Attributes.IsEmpty => ReasonMetrics.ContainerMetric,
+            "systemd.unit.oom_killed" when !target.Attributes.IsEmpty => ReasonMetrics.UnitMetric,
+            "system.linux.memory.oom_kills" => ReasonMetrics.HostMetric,
+            _ => null,
+        };
+        return metric is null ? null : FindReason(metric, ReasonMetrics.OomVictimFault, target, evaluator) ?? "a process";
+    }
+
+    private static string? FindReason(string metric, string fault, RuleTarget target, NodeSampleEvaluator evaluator) => evaluator
+        .FindSeries(metric, ReasonMetrics.FaultAttribute, fault)
+        .FirstOrDefault(series => target.Attributes.All(a => series.Attribute(a.Key) == a.Value))
+        ?.Attribute(ReasonMetrics.ReasonAttribute);
 }

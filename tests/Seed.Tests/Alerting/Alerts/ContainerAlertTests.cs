@@ -57,6 +57,27 @@ public sealed class ContainerAlertTests
         Assert.Equal($"web-1: {expected}", Assert.Single(scenario.EngineState.OpenAlerts.Values).Text);
     }
 
+    [Theory]
+    [InlineData("system.linux.memory.oom_kills", null, "web-1 or one of its workloads ran out of memory: sort (user ann) was")]
+    [InlineData("systemd.unit.oom_killed", "unit", "web-1: sort (user ann) in x was")]
+    [InlineData("container.oom_kills", "container", "web-1: sort (user ann) in container x was")]
+    public void OOM_alert_names_the_victim(string metric, string? attribute, string expected)
+    {
+        var kills = MetricDescriptor.Of(metric, "1", MetricKind.Gauge, 0, attribute is null ? [] : [(attribute, "x")]);
+        var victim = attribute switch
+        {
+            "unit" => ReasonMetrics.ForUnit("x", ReasonMetrics.OomVictimFault, "sort (user ann)"),
+            "container" => ReasonMetrics.ForContainer([("container", "x")], ReasonMetrics.OomVictimFault, "sort (user ann)"),
+            _ => ReasonMetrics.ForHost([], ReasonMetrics.OomVictimFault, "sort (user ann)"),
+        };
+        var other = ReasonMetrics.ForUnit("other", ReasonMetrics.OomVictimFault, "make (user chen)");
+        var scenario = new AlertScenario(File.ReadAllText(Path.Combine(RepositoryPaths.Root, "hocon/rules.conf"))).AddNodes("web-1");
+
+        scenario.SetMetrics("web-1", (other, 1), (victim, 1), (kills, 1)).Advance(150);
+
+        Assert.StartsWith($"{expected} OOM-killed", Assert.Single(scenario.EngineState.OpenAlerts.Values).Text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Reports_an_unknown_key_in_an_inhibition_list()
     {

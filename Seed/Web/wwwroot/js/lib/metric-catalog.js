@@ -41,6 +41,7 @@ export const FLAG_METRICS = new Set([
   'system.linux.clock.synchronized',
   'system.linux.link.carrier',
   'system.linux.link.up',
+  'system.reason',
   'system.reboot.required',
   'systemd.unit.active',
   'systemd.unit.failed',
