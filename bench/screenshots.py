@@ -84,7 +84,8 @@ def convert_to_html(capture: str) -> str:
     return (
         f'<meta charset="utf-8"><style>body{{margin:{PADDING}px;background:{BACKGROUND};white-space:pre;overflow:hidden;'
         f'font:15px/{CELL_HEIGHT}px "DejaVu Sans Mono"}}'
-        f"i{{display:inline-block;vertical-align:top;font-style:normal;width:{CELL_WIDTH}px;height:{CELL_HEIGHT}px}}</style>{''.join(cells)}"
+        f"i{{display:inline-block;vertical-align:top;font-style:normal;width:{CELL_WIDTH}px;height:{CELL_HEIGHT}px}}</style>"
+        + "".join(cells)
     )
 
 
