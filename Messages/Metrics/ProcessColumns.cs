@@ -53,7 +53,14 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
             throw new ArgumentException($"sample has {counts.Max()} processes; the maximum is {MaxPerSample}", nameof(samples));
         }
 
-        var entries = samples.Where(s => !s.IsDefault).SelectMany(s => s).ToArray();
+        var entries = new ProcessSample[counts.Sum()];
+        var offset = 0;
+        foreach (var sample in samples)
+        {
+            sample.AsSpan().CopyTo(entries.AsSpan(offset));
+            offset += sample.AsSpan().Length;
+        }
+
         var names = new Dictionary<ProcessSample, int>();
         var processes = new Dictionary<(int Pid, int Name), int>();
         var processIndexes = new long[entries.Length];

@@ -8,8 +8,7 @@ internal sealed class RoundTripCollector(ActorSystemRegistry actorSystems) : ICo
     // Links measure the round-trip time every 10 seconds.
     private const int ReadIntervalTicks = 5;
 
-    private ImmutableSortedDictionary<string, long> _roundTripsBySeed = ImmutableSortedDictionary.Create<string, long>(
-        StringComparer.Ordinal);
+    private readonly SortedList<string, long> _roundTripsBySeed = new(StringComparer.Ordinal);
 
     public string Name => "round-trip";
 
@@ -23,25 +22,30 @@ internal sealed class RoundTripCollector(ActorSystemRegistry actorSystems) : ICo
             return;
         }
 
-        var current = _roundTripsBySeed.ToImmutableSortedDictionary(s => s.Key, _ => MetricValue.Missing, StringComparer.Ordinal)
-            .SetItems(
-                actorSystems.All.SelectMany(s => PeerLinkManager.Get(s).RoundTripTimes)
-                    .Select(r => KeyValuePair.Create(r.Peer, r.Microseconds)));
-        if (current.Count != _roundTripsBySeed.Count)
+        for (var i = 0; i < _roundTripsBySeed.Count; i++)
         {
-            Descriptors =
-                [.. current.Keys.Select(seed => MetricDescriptor.Of("actor.remote.round_trip", "s", MetricKind.Gauge, -6, ("seed", seed)))];
+            _roundTripsBySeed.SetValueAtIndex(i, MetricValue.Missing);
         }
 
-        _roundTripsBySeed = current;
+        foreach (var roundTrip in actorSystems.All.SelectMany(system => PeerLinkManager.Get(system).RoundTripTimes))
+        {
+            _roundTripsBySeed[roundTrip.Peer] = roundTrip.Microseconds;
+        }
+
+        if (Descriptors.Length != _roundTripsBySeed.Count)
+        {
+            Descriptors = [.. _roundTripsBySeed.Keys.Select(Describe)];
+        }
     }
 
     public void Write(Span<long> values)
     {
-        var index = 0;
-        foreach (var (_, microseconds) in _roundTripsBySeed)
+        for (var i = 0; i < _roundTripsBySeed.Count; i++)
         {
-            values[index++] = microseconds;
+            values[i] = _roundTripsBySeed.GetValueAtIndex(i);
         }
     }
+
+    private static MetricDescriptor Describe(string seed) =>
+        MetricDescriptor.Of("actor.remote.round_trip", "s", MetricKind.Gauge, -6, ("seed", seed));
 }
