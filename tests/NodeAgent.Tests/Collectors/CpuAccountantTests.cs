@@ -22,9 +22,28 @@ public sealed class CpuAccountantTests : IDisposable
         AssertNextScan([("make", "", 90)], new FakeProcess(30, "make") { StartTicks = 200, CpuTicks = 30, ChildCpuTicks = 60 });
 
     [Fact]
+    public void A_command_that_exits_before_its_user_is_read_belongs_to_the_user_of_its_parent()
+    {
+        _tree.With(new FakeProcess(30, "cc") { Parent = Shell.Pid, StartTicks = 200, CpuTicks = 30 });
+        File.Delete($"{_tree.Files.Proc}/30/status");
+        AssertNextScan([("cc", "ann", 30)]);
+
+        _tree.Remove(30);
+        AssertNextScan([("bash", "ann", 50)], Shell with { ChildCpuTicks = 80 });
+    }
+
+    [Fact]
     public void Only_the_last_moments_of_a_child_are_added_when_it_exits()
     {
         _tree.Remove(Job.Pid);
+        AssertNextScan([("bash", "ann", 40)], Shell with { ChildCpuTicks = 60_040 });
+    }
+
+    [Fact]
+    public void A_child_that_is_still_listed_after_its_parent_has_received_its_time_counts_once()
+    {
+        var path = $"{_tree.Files.Proc}/{Job.Pid}/stat";
+        File.WriteAllText(path, File.ReadAllText(path).Replace(") S ", ") X "));
         AssertNextScan([("bash", "ann", 40)], Shell with { ChildCpuTicks = 60_040 });
     }
 

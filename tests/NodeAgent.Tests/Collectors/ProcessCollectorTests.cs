@@ -107,6 +107,43 @@ public sealed class ProcessCollectorTests
     }
 
     [Fact]
+    public async Task The_CPU_time_of_real_short_commands_and_long_jobs_counts_once()
+    {
+        const string Script = """
+            work() { sh -c "i=0; while [ \$i -lt $1 ]; do i=\$((i + 1)); done"; }
+            (work 200000; work 1000) &
+            for n in $(seq 100); do work 1000; done
+            wait; echo done; read line
+            """;
+        using var scan = CreateScanner();
+        scan.Scan();
+        using var shell = Process.Start(
+            new ProcessStartInfo("sh", ["-c", Script]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        var done = shell.StandardOutput.ReadLineAsync();
+        long counted = 0;
+        while (!done.IsCompleted && await timer.WaitForNextTickAsync())
+        {
+            counted += ScanCpuTicks();
+        }
+
+        counted += ScanCpuTicks() + ScanCpuTicks();
+        var stat = scan.Processes.ToArray().Single(process => process.Pid == shell.Id).Stat;
+        shell.StandardInput.Close();
+        await shell.WaitForExitAsync();
+        Assert.True(stat.ChildCpuTicks > 0);
+        Assert.InRange((double)counted / (stat.CpuTicks + stat.ChildCpuTicks), 0.95, 1.05);
+
+        long ScanCpuTicks()
+        {
+            scan.Scan();
+            return scan.Processes.ToArray().Where(IsInTree).Sum(process => process.Cpu.DeltaTicks);
+        }
+
+        bool IsInTree(TrackedProcess process) => process.Pid == shell.Id || (process.Parent is { } parent && IsInTree(parent));
+    }
+
+    [Fact]
     public void Cached_and_uncached_scans_return_the_same_processes()
     {
         using var cached = CreateScanner();

@@ -110,7 +110,7 @@ internal sealed class CpuAccountant
             if (FindReaper(process) is { } reaper)
             {
                 reaper.Cpu.ChildTicks += GetCountedTicks(process);
-                if (reaper.Identity.UserId != process.Identity.UserId)
+                if (process.Identity.UserId is { } userId && userId != reaper.Identity.UserId)
                 {
                     otherUsersChildren.TryAdd(reaper, process);
                 }

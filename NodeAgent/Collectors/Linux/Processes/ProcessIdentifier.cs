@@ -130,10 +130,14 @@ internal sealed class ProcessIdentifier(ProcessCgroups cgroups)
         var isProvisional = line.IsEmpty;
         var name = ProgramNamer.GetName(line, kernelName, new ProcessLocation(read.IsComplete ? read.WorkingDirectory : "", GetService));
         var isBootstrap = line.HasInlineCode || line.Script.StartsWith("joblib.externals.loky.", StringComparison.Ordinal);
+
+        // A short command can exit during the scan. It has most likely run as the user of its parent.
+        var hasExited = userId == MetricValue.Missing;
+        var lastKnown = previous.UserId is null ? process.Parent?.Identity ?? previous : previous;
         process.Identity = new ProcessIdentity(name)
         {
-            UserId = cgroup.ContainerOwner ?? (userId == MetricValue.Missing ? previous.UserId : (uint)userId),
-            IsContainerAccount = cgroup is { Container: not null, ContainerOwner: null },
+            UserId = hasExited ? lastKnown.UserId : cgroup.ContainerOwner ?? (uint)userId,
+            IsContainerAccount = hasExited ? lastKnown.IsContainerAccount : cgroup is { Container: not null, ContainerOwner: null },
             FormerName = ProgramNamer.GetFormerName(line, kernelName),
             Interpreter = line.Script.Length > 0 ? line.Interpreter : null,
             IsBootstrap = isBootstrap,

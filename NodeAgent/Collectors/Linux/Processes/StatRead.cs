@@ -43,7 +43,7 @@ internal sealed class StatRead(string directory, OpenFileBudget budget) : Proces
     {
         // The fields that are needed end within the first 600 bytes.
         Span<byte> buffer = stackalloc byte[768];
-        if (Stat is { Threads: 1 } && !budget.IsEmpty)
+        if (Stat is { Threads: 1, IsExiting: false } && !budget.IsEmpty)
         {
             // If the kernel does not provide schedstat, the run time stays 0 and the file is never skipped.
             var runTimeNs = ProcessStat.ParseRunTimeNs(Read(ref _schedstatFd, "/schedstat"u8, buffer));
@@ -64,8 +64,9 @@ internal sealed class StatRead(string directory, OpenFileBudget budget) : Proces
             text = Read(ref _statFd, "/stat"u8, buffer);
         }
 
+        // The CPU time of a dead process already belongs to its parent, and its own fields can be zero.
         var previous = Stat;
-        Stat = ProcessStat.TryParse(text, out var stat) ? stat : null;
+        Stat = ProcessStat.TryParse(text, out var stat) && stat is { Threads: > 0, State: not 'X' } ? stat : null;
         Activity++;
         if (stat.StartTicks != previous?.StartTicks)
         {
