@@ -20,6 +20,9 @@ internal sealed class DiskScanRunner(HelperClient helper, string root, bool isEn
 
     private readonly Dictionary<string, Scan> _scansByPath = new(StringComparer.Ordinal);
 
+    /// <summary>Gets a function that returns the program of each process ID, because a scan knows only the kernel's names.</summary>
+    public Func<IReadOnlyDictionary<int, string>> ReadProgramNames { get; init; } = () => ImmutableDictionary<int, string>.Empty;
+
     /// <exception cref="IOException">The request is rejected.</exception>
     public DiskUsage Handle(DiskUsageQuery query)
     {
@@ -100,7 +103,7 @@ internal sealed class DiskScanRunner(HelperClient helper, string root, bool isEn
                 result.State = result.State == DiskScanStates.Complete ? DiskScanStates.Partial : result.State;
             }
 
-            scan.Result = result;
+            SetResult(scan, result);
             return Task.CompletedTask;
         }
     }
@@ -114,7 +117,7 @@ internal sealed class DiskScanRunner(HelperClient helper, string root, bool isEn
         {
             await foreach (var line in helper.StreamAsync(DiskScan.TaskName, [path], CancellationToken.None).ConfigureAwait(false))
             {
-                scan.Result = DiskUsage.Parser.ParseFrom(ByteString.FromBase64(line));
+                SetResult(scan, DiskUsage.Parser.ParseFrom(ByteString.FromBase64(line)));
             }
 
             return true;
@@ -123,6 +126,16 @@ internal sealed class DiskScanRunner(HelperClient helper, string root, bool isEn
         {
             return false;
         }
+    }
+
+    private void SetResult(Scan scan, DiskUsage result)
+    {
+        foreach (var file in result.Deleted)
+        {
+            file.Process = (scan.ProgramNames ??= ReadProgramNames()).GetValueOrDefault(file.Pid, file.Process);
+        }
+
+        scan.Result = result;
     }
 
     private static void MarkUnresponsive(Scan scan)
@@ -139,5 +152,7 @@ internal sealed class DiskScanRunner(HelperClient helper, string root, bool isEn
         public volatile DiskUsage Result = new();
 
         public long StartTimestamp => startTimestamp;
+
+        public IReadOnlyDictionary<int, string>? ProgramNames { get; set; }
     }
 }

@@ -286,7 +286,10 @@ internal static class AgentCommand
             ActionRunner = new NodeActionRunner(helper, timeProvider)
             {
                 DiskScans = new DiskScanRunner(
-                    helper, GetHostRoot(options.Settings), options.Settings.GetBoolean(DiskScan.EnabledKey), timeProvider),
+                    helper, GetHostRoot(options.Settings), options.Settings.GetBoolean(DiskScan.EnabledKey), timeProvider)
+                {
+                    ReadProgramNames = machine.ReadProgramNames,
+                },
             },
             JobReportListener = options.Settings.GetOptionalString(JobReportSocket.SocketPathKey) is { } endpoint
                 ? new JobReportSocket(machine.Programs, endpoint).Listen(jobs, log)

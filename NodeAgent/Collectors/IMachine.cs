@@ -30,6 +30,9 @@ internal interface IMachine
     /// </summary>
     int? CountProcesses(string program);
 
+    /// <summary>Returns the program of each process ID. It is needed only on platforms that have disk scans.</summary>
+    IReadOnlyDictionary<int, string> ReadProgramNames() => ImmutableDictionary<int, string>.Empty;
+
     ILiveTable CreateProcessTable();
 
     ILiveTable CreateContainerTable();

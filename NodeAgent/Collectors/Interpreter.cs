@@ -80,6 +80,7 @@ internal sealed class Interpreter
         ["zsh"] = Shell,
         ["python"] = Python,
         ["pythonw"] = Python,
+        ["platform-python"] = Python,
         ["pypy"] = Python,
         ["node"] = Node,
         ["nodejs"] = Node,

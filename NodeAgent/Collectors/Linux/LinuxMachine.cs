@@ -104,6 +104,13 @@ internal sealed class LinuxMachine(
         return scanner.Scan() ? WatchedProcessCollector.Count(scanner, 0) : null;
     }
 
+    public IReadOnlyDictionary<int, string> ReadProgramNames()
+    {
+        using var scanner = ProcessSources.CreateScanner();
+        scanner.Scan();
+        return scanner.Processes.ToArray().ToDictionary(process => process.Pid, process => process.Name.Text);
+    }
+
     public ILiveTable CreateProcessTable() => new LiveProcessTable(ProcessSources);
 
     public ILiveTable CreateContainerTable() => new LiveCgroupTable(root, _containerNameResolver, _systemd, listUnits: false);

@@ -56,7 +56,11 @@ internal readonly partial record struct ProcessTitle(string Executable, string? 
     public static bool IsSubordinate(ProcessCommandLine line) =>
         line.Arguments[0].Split(' ', 3) is [[.., ':'], not "master", ..];
 
-    /// <summary>The kernel names a process after the start of its file name, which a title with arguments does not match.</summary>
+    /// <summary>Determines whether the kernel has named a process after a file, which it does with the first 15 bytes.</summary>
+    public static bool IsKernelName(string kernelName, string file) => file == kernelName
+        || (Encoding.UTF8.GetByteCount(kernelName) >= KernelNameBytes && file.StartsWith(kernelName, StringComparison.Ordinal));
+
+    /// <summary>Unlike a title with arguments, the path of an executable matches the kernel's name.</summary>
     private static bool IsPathWithSpaces(string text, string kernelName)
     {
         if (!text.Contains(' ') || !text.Contains('/') || text.Contains(" -", StringComparison.Ordinal))
@@ -65,9 +69,7 @@ internal readonly partial record struct ProcessTitle(string Executable, string? 
         }
 
         var file = ProcessCommandLine.GetFileName(text);
-        var isSameName = file == kernelName
-            || (Encoding.UTF8.GetByteCount(kernelName) >= KernelNameBytes && file.StartsWith(kernelName, StringComparison.Ordinal));
-        return isSameName && (kernelName.Contains(' ') || !file.Contains(' '));
+        return IsKernelName(kernelName, file) && (kernelName.Contains(' ') || !file.Contains(' '));
     }
 
     /// <summary>The default tag of Puma and Sidekiq is the name of the working directory, which can be that of a release.</summary>

@@ -26,7 +26,8 @@ internal static class ProgramNamer
         var executable = line.IsWindows ? kernelName : RemoveVersion(title.Executable);
         if (line.Interpreter is null && title.Application is null && !Launcher.IsKnown(executable))
         {
-            return new ProgramName(executable);
+            var executed = FindExecutedScript(line, kernelName);
+            return new ProgramName(executable, executed is null ? "" : DescribeScript(executable, executed, [""], location));
         }
 
         var script = title.Application ?? line.ScriptPath;
@@ -53,6 +54,21 @@ internal static class ProgramNamer
     /// <summary>Determines whether a process rule counts a process, either by its command line or by the name of its program.</summary>
     public static bool Matches(string pattern, ProcessCommandLine line, ProgramName name) =>
         line.Matches(pattern) || (pattern == name.Text && !line.IsEmpty && !ProcessTitle.IsSubordinate(line));
+
+    /// <summary>
+    /// Finds the script of an unknown interpreter. For a file that starts with #!, the kernel inserts its path after the interpreter and
+    /// at most one option, and names the process after it. See execve(2).
+    /// </summary>
+    private static string? FindExecutedScript(ProcessCommandLine line, string kernelName)
+    {
+        if (line.IsWindows || ProcessTitle.IsKernelName(kernelName, ProcessCommandLine.GetFileName(line.Arguments[0])))
+        {
+            return null;
+        }
+
+        return line.Arguments.Skip(1).Take(2).FirstOrDefault(
+            path => path is ['/' or '.', ..] && ProcessTitle.IsKernelName(kernelName, ProcessCommandLine.GetFileName(path)));
+    }
 
     /// <param name="directories">The directories that can identify the application if the path of the script does not.</param>
     private static string DescribeScript(string executable, string path, string[] directories, ProcessLocation location)

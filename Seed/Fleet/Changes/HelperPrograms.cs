@@ -4,10 +4,10 @@ namespace ClusterMonitor.Seed.Fleet.Changes;
 internal static class HelperPrograms
 {
     /// <param name="hasPackageChanges">Whether packages changed. The helper only simulates upgrades, so someone else has run them.</param>
-    public static bool IsRunByAgent(string name, bool hasPackageChanges) => name.Split(' ')[0] switch
+    public static bool IsRunByAgent(string name, bool hasPackageChanges) => name.Split(' ') switch
     {
-        "apt-get" or "dnf" or "dnf5" or "apk" => !hasPackageChanges,
-        "smartctl" or "dmsetup" or "journalctl" => true,
+        ["apt-get" or "dnf" or "dnf5" or "apk", ..] or [_, "dnf", ..] => !hasPackageChanges,
+        ["smartctl" or "dmsetup" or "journalctl", ..] => true,
         _ => false,
     };
 }

@@ -25,7 +25,8 @@ internal static class TopConsumers
         }
 
         var largest = peaks
-            .Where(p => p.Value.ResidentBytes >= MaxHelperBytes || !HelperPrograms.IsRunByAgent(p.Value.Name, hasPackageChanges: false))
+            .Where(p => p.Value.ResidentBytes >= MaxHelperBytes
+                || !HelperPrograms.IsRunByAgent(ProcessSample.FormatName(p.Key.Name, p.Key.Script), hasPackageChanges: false))
             .OrderByDescending(p => p.Value.ResidentBytes);
         return Format("peak memory", largest.Select(p => FormatMemory(p.Value)), separator: "; ");
     }

@@ -75,6 +75,14 @@ public sealed class DiskScanTests : IDisposable
         var file = Assert.Single(usage.Deleted, entry => entry.Path == path);
         Assert.Equal(("writer", 42), (file.Process, file.Pid));
         Assert.InRange(file.Bytes, Mebibyte, 2 * Mebibyte);
+
+        var runner = new DiskScanRunner(new HelperClient(_root.Path, TimeProvider.System), _root.Path, true, TimeProvider.System)
+        {
+            ReadProgramNames = () => new Dictionary<int, string> { [42] = "node shop/index.js" },
+        };
+        runner.Handle(new DiskUsageQuery { Path = "/srv", Start = true });
+        usage = await WaitForResultAsync(runner, new DiskUsageQuery { Path = "/srv" });
+        Assert.Equal("node shop/index.js", Assert.Single(usage.Deleted, entry => entry.Path == path).Process);
     }
 
     [Fact]
