@@ -194,6 +194,8 @@ internal sealed class ProgramCollector(IProgramSource source, WatchList watched)
         List<CollectorError> errors = [.. FindOutdatedNames()];
         if (source.HiddenReason is { } reason)
         {
+            // A rule does not become right because its program is hidden.
+            errors.AddRange(Errors.Where(error => watched.Programs.Contains(error.Subject)).Except(errors).ToList());
             errors.Add(new CollectorError("processes", reason));
         }
 

@@ -151,6 +151,12 @@ public sealed class ProgramCollectorTests
             Assert.Single(_collector.Errors).Text);
         Assert.Equal(["node shop/index.js"], Followed);
 
+        _source.Renamed.Clear();
+        _source.HiddenReason = "hidepid";
+        Advance(20);
+        Assert.Equal(["node-MainThread index.js", ""], _collector.Errors.Select(error => error.Subject));
+
+        _source.HiddenReason = null;
         _watched.Update([], [], "node shop/index.js");
         Advance(10);
         Assert.Empty(_collector.Errors);
@@ -305,6 +311,8 @@ public sealed class ProgramCollectorTests
         public List<(string Former, string Current)> Renamed { get; } = [];
 
         public MemoryAccuracy Accuracy { get; set; }
+
+        public string? HiddenReason { get; set; }
 
         public long LastReadTick { get; set; } = -1;
 

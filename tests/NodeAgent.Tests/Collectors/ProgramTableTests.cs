@@ -54,6 +54,14 @@ public sealed class ProgramTableTests : IDisposable
     }
 
     [Fact]
+    public async Task A_pool_that_shares_its_libraries_with_other_programs_is_smaller_than_one_of_its_processes()
+    {
+        AddPool("nginx", 4, resident: 1_000, shared: 900);
+        SetProportionalPages(4, 150);
+        Assert.Equal(600, Assert.Single(await _tree.MeasureAsync()).ResidentBytes / PageSize);
+    }
+
+    [Fact]
     public async Task The_helper_reads_the_proportional_size_that_the_agent_cannot_read()
     {
         using var privileged = new KernelTree();

@@ -16,9 +16,9 @@ internal static class HiddenProcesses
         }
 
         var remedy = Array.Find(options, option => option.StartsWith("gid=", StringComparison.Ordinal)) is { } group
-            ? $"add the agent's account to group {group["gid=".Length..]} and restart the agent"
+            ? $"add the agent's account to group {group["gid=".Length..]}"
             : "add the option gid=GROUP with the agent's group to that mount";
-        return $"the processes of other users are hidden, because /proc is mounted with hidepid; {remedy}";
+        return $"the processes of other users are hidden, because /proc is mounted with hidepid; {remedy}, and restart the agent";
     }
 
     private static byte[] ReadMountTable(string procPath)

@@ -44,13 +44,20 @@ internal sealed class PoolMemory
 
     public long GetDistinctPages(List<TrackedProcess> processes)
     {
-        long largest = 0;
-        foreach (var process in processes)
+        var residentPages = SumResidentPages(processes);
+        var pages = (long)Math.Round(residentPages * _distinctShare);
+        if (Accuracy == MemoryAccuracy.Measured && !IsOutdated && !HasChanged(residentPages))
         {
-            largest = Math.Max(largest, process.ResidentPages);
+            return pages;
         }
 
-        return Math.Max(largest, (long)Math.Round(SumResidentPages(processes) * _distinctShare));
+        // The share is too low after most workers have exited.
+        foreach (var process in processes)
+        {
+            pages = Math.Max(pages, process.ResidentPages);
+        }
+
+        return pages;
     }
 
     /// <summary>Notes that a measurement has been requested.</summary>
