@@ -36,6 +36,20 @@ internal sealed class ProcessListMerger
     public static ProcessSortKey? FindSortKey(string name) =>
         Array.IndexOf(SortKeyNames, name) is >= 0 and var index ? (ProcessSortKey)index : null;
 
+    /// <summary>Explains why no process of a user is listed. Returns null if there is one, or if the list has no such filter.</summary>
+    public static string? ExplainEmptyList(FleetProcessList list, string user)
+    {
+        if (user.Length == 0 || list.Total > 0)
+        {
+            return null;
+        }
+
+        var hint = SpellingSuggester.FormatHint(user, list.Users);
+        return list.BusiestOnly
+            ? $"only the top eight programs of each node are stored, and {user} ran none of them{hint}"
+            : $"{user} has no processes{hint}";
+    }
+
     public void Add(string node, ProcessList list)
     {
         lock (_lock)

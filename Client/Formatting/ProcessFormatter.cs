@@ -7,6 +7,11 @@ internal static class ProcessFormatter
 {
     public const string EstimateLegend = "~ estimated";
 
+    public const string SharedMemoryLegend = "workers share memory";
+
+    /// <summary>Smaller processes do not change the ranking, even if they share all of their memory.</summary>
+    private const long MinWorkerBytes = 32 << 20;
+
     /// <summary>Selects the series of a row whose account may be a person or a system account.</summary>
     public const string AccountAttribute = "account";
 
@@ -14,6 +19,10 @@ internal static class ProcessFormatter
     public static int? GetPid(int pid, int count) => count > 1 ? null : pid;
 
     public static string FormatPid(int pid, int count) => GetPid(pid, count)?.ToString(CultureInfo.InvariantCulture) ?? "-";
+
+    /// <summary>Determines whether a program has several large rows, whose sum would count their shared memory repeatedly.</summary>
+    public static bool HasPool(IEnumerable<(string Node, string Name, string User, long Bytes)> rows) =>
+        rows.Where(row => row.Bytes >= MinWorkerBytes).CountBy(row => (row.Node, row.Name, row.User)).Any(program => program.Value > 1);
 
     public static string FormatMemory(long bytes, bool isEstimated)
     {

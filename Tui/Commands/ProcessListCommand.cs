@@ -73,6 +73,11 @@ internal static class ProcessListCommand
                 ? await link.AskAsync<FleetProcessList>(query, FleetTimeout).ConfigureAwait(false)
                 : await ReadNodeAsync(link, query).ConfigureAwait(false);
             WriteWarnings(run.Output, list, isJson: run.Arguments.GetValue(json));
+            if (ProcessListMerger.ExplainEmptyList(list, query.User) is { } explanation)
+            {
+                run.Output.WriteWarning(explanation);
+            }
+
             if (run.Arguments.GetValue(json))
             {
                 JsonLinesOutput.Write(run, new ProcessListDto(list).Processes);
@@ -123,6 +128,18 @@ internal static class ProcessListCommand
         }
     }
 
+    private static string[] GetMemoryLegend(List<ListedProcessDto> processes)
+    {
+        if (processes.Exists(process => process.MemoryEstimated))
+        {
+            return [$"{ProcessFormatter.EstimateLegend}: the memory that the processes share could not be measured"];
+        }
+
+        return ProcessFormatter.HasPool(processes.Select(process => (process.Node, process.Name, process.User ?? "", process.MemoryBytes)))
+            ? [$"{ProcessFormatter.SharedMemoryLegend}; add --at 10s for the total of each program"]
+            : [];
+    }
+
     private static void WriteTable(CommandOutput output, FleetProcessList list, FleetProcessesQuery query, bool showNode)
     {
         var buffer = new char[Quantity.BufferSize];
@@ -145,9 +162,7 @@ internal static class ProcessListCommand
             process.Threads?.ToString(CultureInfo.InvariantCulture) ?? "-",
             process.Started is { } started ? Durations.Format(Math.Max(0, list.TimeMs - started.ToUnixTimeMilliseconds())) : "-",
         });
-        string[] legend = processes.Exists(process => process.MemoryEstimated)
-            ? [$"{ProcessFormatter.EstimateLegend}: the memory that the processes share could not be measured"]
-            : [];
+        var legend = GetMemoryLegend(processes);
         var nodeWidth = showNode ? processes.Select(process => process.Node.Length).DefaultIfEmpty().Max() : 0;
         var name = Text("NAME") with { MinTextWidth = Math.Max(20, (output.Width ?? 0) - MainColumnsWidth - nodeWidth) };
         OutputColumn[] columns =

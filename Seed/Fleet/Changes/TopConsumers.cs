@@ -12,15 +12,19 @@ internal static class TopConsumers
     public static string? DescribeMemory(IEnumerable<SampleColumns> runs)
     {
         var peaks = new Dictionary<ProgramKey, ProcessSample>();
-        foreach (var processes in runs.SelectMany(run => run.Processes))
+        var samples = runs.SelectMany(run => run.Processes).SelectMany(processes => processes).ToList();
+
+        // The estimate before the first measurement of a pool can be several times too high.
+        var measured = samples.Where(pool => pool is { Count: > 1, IsMemoryEstimated: false })
+            .Select(pool => ProgramKey.From(pool))
+            .ToHashSet();
+        foreach (var process in samples)
         {
-            foreach (var process in processes)
+            var program = ProgramKey.From(process);
+            var isSuperseded = process.IsMemoryEstimated && measured.Contains(program);
+            if (!isSuperseded && process.ResidentBytes > peaks.GetValueOrDefault(program).ResidentBytes)
             {
-                var program = ProgramKey.From(process);
-                if (process.ResidentBytes > peaks.GetValueOrDefault(program).ResidentBytes)
-                {
-                    peaks[program] = process;
-                }
+                peaks[program] = process;
             }
         }
 

@@ -68,7 +68,7 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
     /// </summary>
     public ProcessList? GetProcessesAt(long timeMs, CancellationToken cancellationToken)
     {
-        var sampleReader = new SampleReader(session, context, logWarning, _ => [], withProcesses: true);
+        var sampleReader = new SampleReader(session, context, logWarning, SelectProcessCount, withProcesses: true);
         if (sampleReader.Read(timeMs - PointInTimeReader.MaxSampleAgeMs + 1, timeMs + 1, cancellationToken)
             .MaxBy(run => run.LastTimestampMs) is not { } latest)
         {
@@ -77,6 +77,11 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
 
         var processes = latest.Samples.Processes.IsEmpty ? [] : latest.Samples.Processes[^1];
         var list = new ProcessList { TimeMs = latest.LastTimestampMs, BusiestOnly = true, Total = processes.Length };
+        if (processes.Length > 0 && latest.Samples.Values is [[.., MetricValue.Missing]])
+        {
+            list.Notice = "the processes of other users were hidden, because /proc was mounted with hidepid";
+        }
+
         list.Processes.Add(processes.Select(p => new ProcessLine
         {
             Pid = p.Pid,
@@ -92,6 +97,10 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
             WriteBytesPerS = -1,
         }));
         return list;
+
+        // The agent reports no count if it cannot see all processes.
+        static int[] SelectProcessCount(MetricSchema schema) =>
+            [.. Enumerable.Range(0, schema.Count).Where(column => schema.Descriptors[column].Name == "system.processes.count")];
     }
 
     /// <summary>Returns the time of the last raw sample, and the matching series that had a value in it.</summary>

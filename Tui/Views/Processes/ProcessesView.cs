@@ -147,6 +147,11 @@ internal sealed class ProcessesView : IView
         {
             note += $", {ProcessFormatter.EstimateLegend}";
         }
+        else if (isLoaded && ProcessFormatter.HasPool(
+            _rows.Rows.Select(row => (nodeName, row.Process.Name, row.Process.User, row.Process.ResidentBytes))))
+        {
+            note += $", {ProcessFormatter.SharedMemoryLegend}";
+        }
 
         var inner = Panel.Draw(screen, area, theme, $"processes on {nodeName}{(_rows.Filter.Length > 0 ? $": {_rows.Filter}" : "")}", note);
         if (isLoaded && _list is { Notice.Length: > 0 })

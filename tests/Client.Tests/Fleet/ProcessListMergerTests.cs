@@ -28,6 +28,12 @@ public sealed class ProcessListMergerTests
         Assert.Equal(["ann", "root"], list.Users);
     }
 
+    [Theory]
+    [InlineData("anne", false, "anne has no processes; did you mean ann?")]
+    [InlineData("erik", true, "only the top eight programs of each node are stored, and erik ran none of them")]
+    public void An_empty_list_of_a_user_is_explained(string user, bool isPast, string expected) =>
+        Assert.Equal(expected, ProcessListMerger.ExplainEmptyList(new FleetProcessList { BusiestOnly = isPast, Users = { "ann" } }, user));
+
     [Fact]
     public void Incomplete_lists_are_reported_by_reason()
     {

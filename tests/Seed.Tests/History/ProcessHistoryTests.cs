@@ -45,6 +45,29 @@ public sealed class ProcessHistoryTests : ArchiveTestBase
             TopConsumers.DescribeMemory([SampleColumns.Of(Array.Empty<int>(), [sample])]));
     }
 
+    [Fact]
+    public void Peak_memory_ignores_the_estimate_of_a_pool_that_has_been_measured()
+    {
+        Sample[] samples =
+            [new(0, [], [Script with { IsMemoryEstimated = true }]), new(1000, [], [Script with { ResidentBytes = 1 << 27 }])];
+        Assert.Equal(
+            "peak memory: python3 report.py ×4, 128 MiB", TopConsumers.DescribeMemory([SampleColumns.Of(Array.Empty<int>(), samples)]));
+    }
+
+    [Fact]
+    public async Task A_past_list_says_if_the_agent_could_not_see_all_processes()
+    {
+        var schema = new MetricSchema([MetricDescriptor.Of("system.processes.count", "{process}", MetricKind.Gauge, 0)]);
+        Sample[] samples = [new(NodeTestData.T0 + 1000, [90], [Script]), new(NodeTestData.T0 + 2000, [MetricValue.Missing], [Script])];
+        var aggregate = Harness.ConnectAgent();
+        aggregate.Tell(schema.ToProto(), Harness.Agent.Ref);
+        aggregate.Tell(NodeTestData.CreateBlock(7, 1, samples, schema), Harness.Agent.Ref);
+        Harness.WaitForAck(1);
+
+        Assert.Equal("", (await GetProcessesAtAsync(samples[0].TimeMs))!.Notice);
+        Assert.Contains("hidepid", (await GetProcessesAtAsync(samples[1].TimeMs))!.Notice, StringComparison.Ordinal);
+    }
+
     private static int PidAt(long timeMs) => (int)(timeMs / 1000 % 100_000);
 
     private async Task AssertProcessesAsync()

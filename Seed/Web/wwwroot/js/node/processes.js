@@ -149,6 +149,7 @@ export function initProcessList(getNode, getTab) {
     userSelect.value = user;
     updateWarnings(list.warnings.map(warning => warning.message));
     updateTable(isRefresh ? lockOrder(list.processes) : list.processes);
+    find('.shared', card).hidden = list.top_only || list.processes.length === 0;
     const isRead = list.node_count > 0;
     setText(find('header .quiet', card), isRead ? describeList(list) : '');
     setText(find('.empty', card),
