@@ -31,7 +31,7 @@ internal sealed record ProcessIdentity(ProgramName Name)
 
 /// <summary>
 /// Decides when a process is identified again. A process can change its title, its user and even its program without changing the name in
-/// its stat file. It usually does so soon after it starts, so the interval doubles. Times are scan numbers.
+/// its stat file. It usually does so soon after it starts, so the interval grows. Times are scan numbers.
 /// </summary>
 internal sealed class IdentitySchedule
 {
@@ -44,7 +44,7 @@ internal sealed class IdentitySchedule
 
     public bool HasChanged(in ProcessStat stat) => _seen != (stat.Name, stat.IsForked);
 
-    public bool IsDue(long scan, int maxInterval) => scan - _lastScan >= Math.Min(Age, maxInterval);
+    public bool IsDue(long scan, int maxInterval) => scan - _lastScan >= Math.Min(3 * Age, maxInterval);
 
     public void Record(in ProcessStat stat, long scan)
     {

@@ -49,6 +49,8 @@ internal sealed class StatRead(string directory, OpenFileBudget budget) : Proces
             var runTimeNs = ProcessStat.ParseRunTimeNs(Read(ref _schedstatFd, "/schedstat"u8, buffer));
             if (runTimeNs > 0 && runTimeNs == _runTimeNs)
             {
+                // Opening a file costs more than reading it, so only an idle process gives up its stat file.
+                Close(ref _statFd);
                 return;
             }
 
@@ -74,8 +76,8 @@ internal sealed class StatRead(string directory, OpenFileBudget budget) : Proces
             _runTimeNs = 0;
         }
 
-        // Idle processes are polled through schedstat, so their stat file can be closed.
-        if (stat.Threads == 1 && (previous is null || stat.CpuTicks == previous.Value.CpuTicks))
+        // Most processes are idle, and the budget should go to their schedstat files first.
+        if (stat.Threads == 1 && previous is null)
         {
             Close(ref _statFd);
         }
