@@ -147,13 +147,17 @@ internal sealed class ProcessesView : IView
         {
             note += $", {ProcessFormatter.EstimateLegend}";
         }
-        else if (isLoaded && ProcessFormatter.HasPool(
-            _rows.Rows.Select(row => (nodeName, row.Process.Name, row.Process.User, row.Process.ResidentBytes))))
+
+        // The frame takes eight columns, and the name of the node matters more than this legend.
+        var title = $"processes on {nodeName}{(_rows.Filter.Length > 0 ? $": {_rows.Filter}" : "")}";
+        var extendedNote = $"{note}, {ProcessFormatter.SharedMemoryLegend}";
+        var rows = _rows.Rows.Select(row => (nodeName, row.Process.Name, row.Process.User, row.Process.ResidentBytes));
+        if (isLoaded && title.Length + extendedNote.Length + 8 < area.Width && ProcessFormatter.HasPool(rows))
         {
-            note += $", {ProcessFormatter.SharedMemoryLegend}";
+            note = extendedNote;
         }
 
-        var inner = Panel.Draw(screen, area, theme, $"processes on {nodeName}{(_rows.Filter.Length > 0 ? $": {_rows.Filter}" : "")}", note);
+        var inner = Panel.Draw(screen, area, theme, title, note);
         if (isLoaded && _list is { Notice.Length: > 0 })
         {
             inner = DrawNotice(screen, inner, _list.Notice, theme);
