@@ -16,6 +16,9 @@ public sealed class MultiSeedChangesTests : MultiSeedTestBase
         await AssertSecondSeedRespondsAsync(("MONITOR_SEED_STORE", server.Address));
     }
 
+    private static int CountLines(string output, string text) =>
+        output.Split('\n').Count(line => line.Contains(text, StringComparison.Ordinal));
+
     private async Task AssertSecondSeedRespondsAsync(params (string, string)[] settings)
     {
         var a = await StartAsync("a", settings);
@@ -26,12 +29,19 @@ public sealed class MultiSeedChangesTests : MultiSeedTestBase
         await WaitForAsync(b.Address.ToString(), "^(?!.*(stops may be missing|no samples|failed to)).*What changed on web");
         await RunAsync("a", "event", "add", "deploy v2", "--seed", a.Address.ToString());
 
-        // The test agent reports only to seed b, so seed a has its events only if the database is shared.
+        // The test agent reports only to seed b, so seed a has its events and its alert only if the database is shared.
+        if (settings.Length > 0)
+        {
+            await WaitUntilAsync("the table lists the event and its alert", async () =>
+                Regex.Count(await QueryAsync(a, "a", "event", "list") ?? "", "job dump failed") == 2);
+        }
+
+        // Unlike the table, the JSON omits the alert, which has the same words and can fire at any time.
         foreach (var (seed, folder, jobCount) in new[] { (a, "a", settings.Length > 0 ? 1 : 0), (b, "b", 1) })
         {
             await WaitUntilAsync($"seed {folder} lists each event once", async () =>
-                await QueryAsync(seed, folder, "event", "list") is { } list
-                && Regex.Count(list, "job dump failed") == jobCount && Regex.Count(list, "deploy v2") == 1);
+                await QueryAsync(seed, folder, "event", "list", "--json", "--node-events") is { } list
+                && CountLines(list, "job dump failed") == jobCount && CountLines(list, "deploy v2") == 1);
         }
 
         await stop.CancelAsync();
