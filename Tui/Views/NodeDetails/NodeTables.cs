@@ -10,7 +10,7 @@ internal sealed class NodeTables
     {
         {
             new("NAME", 15, 24, 40, 0),
-            (cell, process, _) => cell.DrawText(ProcessSample.FormatName(process.Name, process.Script, process.Count), cell.DefaultStyle)
+            (cell, process, _) => ProcessNameRenderer.Draw(cell, process.Name, process.Script, process.Count, cell.DefaultStyle)
         },
         {
             new("PID", 7, 7, 8, 3, RightAligned: true, MinTableWidth: 58),

@@ -235,7 +235,7 @@ internal sealed class ProcessesView : IView
     private static void DrawName(TableCell cell, ProcessRow row)
     {
         var indent = Math.Min(2 * row.Depth, Math.Max(0, cell.Position.Width - 12));
-        cell.Screen.DrawField(cell.Position.X + indent, cell.Y, row.Name, cell.Position.Width - indent, cell.NameStyle);
+        ProcessNameRenderer.Draw(cell, row.Process.Name, row.Process.Script, row.Process.Count, cell.NameStyle, indent);
     }
 
     private static bool CanRunAction(AppState state) =>

@@ -18,6 +18,22 @@ public sealed class ProcessOwnerTests : ViewTestBase
     }
 
     [Fact]
+    public void A_long_name_is_truncated_before_the_number_of_processes()
+    {
+        var pool = new ProcessLine(CreatePool("ann", 0, 1 << 20)) { Script = "language-model-evaluation/measure_perplexity.py" };
+        var list = new ProcessList { BusiestOnly = true, Total = 1, Processes = { pool } };
+        const string Pattern = @"python3 lang\S*[^y] .2 ";
+        SampleFleet.OpenNode(_state, 1);
+        _state.Node.Detail!.Processes.Clear();
+        _state.Node.Detail.Processes.Add(ProcessEntries.From(list));
+        Assert.Matches(Pattern, string.Join('\n', Draw(80, 24)));
+
+        Type("p");
+        Respond(list);
+        Assert.Matches(Pattern, string.Join('\n', Draw(80, 24)));
+    }
+
+    [Fact]
     public void The_list_is_filtered_by_user()
     {
         OpenProcesses(Stored);
