@@ -67,6 +67,10 @@ internal sealed class AlertTextRenderer(
         ? Math.Min(evaluatedMs, instance?.NoValueSinceMs ?? node.LatestSampleAtMs ?? evaluatedMs)
         : null;
 
+    /// <summary>A restarted agent no longer knows the victim of an OOM kill, so an open alert must keep its text.</summary>
+    public bool IsVictimUnknown =>
+        instance is not null && WorkloadReason.DescribeVictim(instance.Target, node.AgentMetricsEvaluator) is WorkloadReason.UnknownVictim;
+
     public string RenderFiring()
     {
         var text = Render(state.Rule.Text, FallbackText);
@@ -90,7 +94,7 @@ internal sealed class AlertTextRenderer(
     /// <summary>Renders the text of an open alert. Returns null if the data is missing or stale, or the text no longer applies.</summary>
     public string? RenderCurrent()
     {
-        if (state.IsUnknown || (state.Rule.Text.HasValue && double.IsNaN(state.Value)))
+        if (state.IsUnknown || IsVictimUnknown || (state.Rule.Text.HasValue && double.IsNaN(state.Value)))
         {
             return null;
         }

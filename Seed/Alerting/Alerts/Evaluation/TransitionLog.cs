@@ -114,7 +114,7 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
         }
     }
 
-    /// <summary>An agent before 0.8.0 can stop following a running program, and later ones do not keep its former name.</summary>
+    /// <summary>An agent before 0.8.0 can stop following a running program.</summary>
     private static string DescribeUnmeasuredProgram(ProgramSubject program) => $"{program} is no longer measured, so its state is unknown";
 
     private static string GetReason(RuleInstance? instance, ConditionState state, ConditionTransition step) => step switch
@@ -134,7 +134,7 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
         var text = step switch
         {
             // Keep the previous text, because a recovered condition no longer has the reason or value of the problem.
-            ConditionTransition.Confirmed when state.Phase == ConditionPhase.Clearing => "",
+            ConditionTransition.Confirmed when state.Phase == ConditionPhase.Clearing || renderer.IsVictimUnknown => "",
             ConditionTransition.BecamePending or ConditionTransition.Fired or ConditionTransition.Confirmed => renderer.RenderFiring(),
             ConditionTransition.Cleared => renderer.RenderResolved(),
             _ => "",

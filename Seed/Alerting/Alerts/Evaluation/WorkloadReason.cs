@@ -3,6 +3,8 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
 /// <summary>Describes the cause of a failure or an OOM kill. If the agent reports no cause, the text claims none.</summary>
 internal static class WorkloadReason
 {
+    public const string UnknownVictim = "a process";
+
     /// <summary>Returns null if the metric does not describe such a fault.</summary>
     public static string? Describe(RuleTarget target, NodeSampleEvaluator evaluator)
     {
@@ -36,7 +38,7 @@ internal static class WorkloadReason
             "system.linux.memory.oom_kills" => ReasonMetrics.HostMetric,
             _ => null,
         };
-        return metric is null ? null : FindReason(metric, ReasonMetrics.OomVictimFault, target, evaluator) ?? "a process";
+        return metric is null ? null : FindReason(metric, ReasonMetrics.OomVictimFault, target, evaluator) ?? UnknownVictim;
     }
 
     private static string? FindReason(string metric, string fault, RuleTarget target, NodeSampleEvaluator evaluator) => evaluator

@@ -61,7 +61,7 @@ public sealed class ContainerAlertTests
     [InlineData("system.linux.memory.oom_kills", null, "web-1 or one of its workloads ran out of memory: sort (user ann) was")]
     [InlineData("systemd.unit.oom_killed", "unit", "web-1: sort (user ann) in x was")]
     [InlineData("container.oom_kills", "container", "web-1: sort (user ann) in container x was")]
-    public void OOM_alert_names_the_victim(string metric, string? attribute, string expected)
+    public void OOM_alert_names_the_victim_even_after_the_agent_restarts(string metric, string? attribute, string expected)
     {
         var kills = MetricDescriptor.Of(metric, "1", MetricKind.Gauge, 0, attribute is null ? [] : [(attribute, "x")]);
         var victim = attribute switch
@@ -74,6 +74,8 @@ public sealed class ContainerAlertTests
         var scenario = new AlertScenario(File.ReadAllText(Path.Combine(RepositoryPaths.Root, "hocon/rules.conf"))).AddNodes("web-1");
 
         scenario.SetMetrics("web-1", (other, 1), (victim, 1), (kills, 1)).Advance(150);
+        scenario.SetNodeState("web-1", AvailabilityState.AvailabilityDown).Advance(5).Sweep();
+        scenario.SetNodeState("web-1", AvailabilityState.AvailabilityUp).SetMetrics("web-1", (kills, 1)).Advance(150).Sweep();
 
         Assert.StartsWith($"{expected} OOM-killed", Assert.Single(scenario.EngineState.OpenAlerts.Values).Text, StringComparison.Ordinal);
     }
