@@ -20,6 +20,7 @@ internal static class HelperCatalog
     [
         new(ProbeBtrfsTask.Name, ProbeBtrfsTask.RunAsync) { Timeout = MaxActionDuration },
         new(ListContainersTask.Name, ListContainersTask.RunAsync) { Timeout = MaxActionDuration },
+        new(ReadWorkingDirectoriesTask.Name, ReadWorkingDirectoriesTask.RunAsync),
         new(DiskScan.TaskName, DiskScan.RunHelperTaskAsync) { Timeout = MaxActionDuration },
         new("disks", ReadDiskHealthTask.RunAsync),
         new(ReadHaproxyStatsTask.Name, ReadHaproxyStatsTask.RunAsync),

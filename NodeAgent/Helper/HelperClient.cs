@@ -28,13 +28,13 @@ internal sealed class HelperClient(string root, TimeProvider time)
 
     /// <summary>Runs a task, retrying on timeout during the startup period. The task must have no side effects.</summary>
     /// <exception cref="IOException">The helper is unavailable, rejected the request, or failed.</exception>
-    public async Task<IReadOnlyList<string>> RequestWithStartupRetriesAsync(string task)
+    public async Task<IReadOnlyList<string>> RequestWithStartupRetriesAsync(string task, params IReadOnlyList<string> arguments)
     {
         while (true)
         {
             try
             {
-                return await RequestAsync(task).ConfigureAwait(false);
+                return await RequestAsync(task, arguments).ConfigureAwait(false);
             }
             catch (IOException e) when (IsTimeout(e) && time.GetElapsedTime(_createdAt) < StartupPeriod)
             {

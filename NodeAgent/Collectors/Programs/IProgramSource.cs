@@ -9,7 +9,11 @@ internal readonly record struct ProgramId(string Name, string User = "");
 
 /// <param name="Cores">The mean CPU usage since the previous reading.</param>
 /// <param name="MemoryBytes">The memory, which can be an upper bound, or null if the program has exited since the previous reading.</param>
-internal readonly record struct ProgramReading(ProgramId Id, double Cores, long? MemoryBytes);
+internal readonly record struct ProgramReading(ProgramId Id, double Cores, long? MemoryBytes)
+{
+    /// <summary>Gets whether the name can still change, in which case the program must not get a series.</summary>
+    public bool IsNamePending { get; init; }
+}
 
 internal enum MemoryAccuracy
 {

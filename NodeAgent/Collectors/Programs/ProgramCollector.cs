@@ -14,6 +14,7 @@ internal sealed class ProgramCollector(IProgramSource source, WatchList watched)
     private readonly ProgramReadings _readings = new(source);
     private readonly ProgramSelector _mainPrograms = new();
     private readonly NamedProgramSelector _namedPrograms = new();
+    private readonly AlertingProgramSelector _alertingPrograms = new(source);
     private readonly UserSelector _users = new();
     private readonly HashSet<ProgramId> _selected = [];
     private readonly HashSet<ProgramId> _estimated = [];
@@ -101,22 +102,15 @@ internal sealed class ProgramCollector(IProgramSource source, WatchList watched)
     private bool SelectPrograms(long now, bool mayDisplace)
     {
         _running.Clear();
-        _running.AddRange(_readings.All.Where(program => program is { MemoryBytes: not null, Id.User: not UserMetrics.OtherPeople }));
+        _running.AddRange(_readings.All.Where(
+            program => program is { MemoryBytes: not null, IsNamePending: false, Id.User: not UserMetrics.OtherPeople }));
         _mainPrograms.Update(_running, now, mayDisplace);
         _namedPrograms.Update(_running, watched.Programs, now);
+        _alertingPrograms.Update(watched.Alerting, _running, _programs);
         _selected.Clear();
         _selected.UnionWith(_mainPrograms.Programs);
         _selected.UnionWith(_namedPrograms.Programs);
-
-        // A series without values means that the program has exited, which is not true of one that has a new name.
-        _selected.UnionWith(watched.Alerting.Where(program => program.Name.Length > 0 && !HasNewIdentity(program)));
-        if (watched.Alerting.Count > 0)
-        {
-            // An alert without a user can belong to a query that sums the series of all people.
-            var summed = _running.Select(program => program.Id).Where(id => watched.Alerting.Contains(new ProgramId(id.Name)));
-            _selected.UnionWith(summed.Take(NamedProgramSelector.MaxProgramsOfPeople));
-        }
-
+        _selected.UnionWith(_alertingPrograms.Programs);
         if (_selected.Count == _programs.Count && _programs.TrueForAll(_selected.Contains))
         {
             return false;
@@ -125,17 +119,6 @@ internal sealed class ProgramCollector(IProgramSource source, WatchList watched)
         _programs = [.. _selected.OrderBy(id => id.Name, StringComparer.Ordinal).ThenBy(id => id.User, StringComparer.Ordinal)];
         _estimated.IntersectWith(_selected);
         return true;
-    }
-
-    /// <summary>Determines whether a program from before version 0.8.0 is running under another name, or as that of a person.</summary>
-    private bool HasNewIdentity(ProgramId program)
-    {
-        if (program.User.Length > 0 || _programs.Contains(program) || _running.Exists(other => other.Id == program))
-        {
-            return false;
-        }
-
-        return _running.Exists(other => other.Id.Name == program.Name) || source.RenamedPrograms.Any(names => names.Former == program.Name);
     }
 
     /// <summary>Returns whether the selection has changed.</summary>
@@ -151,11 +134,13 @@ internal sealed class ProgramCollector(IProgramSource source, WatchList watched)
     /// <summary>Returns whether the program needs a new series that marks its memory as an estimate.</summary>
     private bool AddValues(ProgramId program)
     {
-        var memory = _readings.MeasureMemory(program);
+        var (cores, memory) = _alertingPrograms.FindSuccessors(program) is { } successors
+            ? _readings.Sum(successors)
+            : (_readings.GetCores(program), _readings.MeasureMemory(program));
         var isEstimated = memory?.Accuracy == MemoryAccuracy.Estimated;
         var hasNewFlag = isEstimated && _estimated.Add(program);
         var bytes = memory is { Accuracy: not MemoryAccuracy.Pending } known ? EncodeMemory(known.Bytes) : MetricValue.Missing;
-        _values.Add(EncodeCpu(_readings.GetCores(program)));
+        _values.Add(EncodeCpu(cores));
         _values.Add(bytes);
         if (_estimated.Contains(program))
         {
@@ -218,7 +203,8 @@ internal sealed class ProgramCollector(IProgramSource source, WatchList watched)
     /// <summary>Finds the names in rules that match no running program, but that one of them had before version 0.8.0.</summary>
     private IEnumerable<CollectorError> FindOutdatedNames()
     {
-        foreach (var pattern in watched.Programs.Where(pattern => !_programs.Exists(id => NamePattern.Matches(pattern, id.Name))))
+        var current = _programs.FindAll(id => _alertingPrograms.FindSuccessors(id) is null);
+        foreach (var pattern in watched.Programs.Where(pattern => !current.Exists(id => NamePattern.Matches(pattern, id.Name))))
         {
             var names = source.RenamedPrograms.Where(renamed => NamePattern.Matches(pattern, renamed.Former))
                 .Select(renamed => $"\"{renamed.Current}\"").Distinct().Order(StringComparer.Ordinal).Take(3).ToList();

@@ -1,11 +1,11 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Programs;
 
 /// <summary>Where a process runs, which tells applications with the same script apart.</summary>
-/// <param name="WorkingDirectory">The working directory, or an empty string if it cannot be read.</param>
+/// <param name="GetWorkingDirectory">Returns the working directory, or an empty string. It is called only if it is needed.</param>
 /// <param name="GetService">Returns the container or systemd service, or an empty string. It is called only if it is needed.</param>
-internal sealed record ProcessLocation(string WorkingDirectory, Func<string> GetService)
+internal sealed record ProcessLocation(Func<string> GetWorkingDirectory, Func<string> GetService)
 {
-    public static ProcessLocation Unknown { get; } = new("", () => "");
+    public static ProcessLocation Unknown { get; } = new(() => "", () => "");
 }
 
 /// <summary>
@@ -43,7 +43,7 @@ internal static class ProgramNamer
             isInWorkingDirectory = true;
         }
 
-        var workingDirectory = isInWorkingDirectory && !script.StartsWith('/') ? location.WorkingDirectory : "";
+        var workingDirectory = isInWorkingDirectory && !script.StartsWith('/') ? location.GetWorkingDirectory() : "";
         return new ProgramName(executable, DescribeScript(executable, script, [workingDirectory, directory], location));
     }
 

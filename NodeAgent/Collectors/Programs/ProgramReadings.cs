@@ -64,4 +64,19 @@ internal sealed class ProgramReadings(IProgramSource source)
     /// <summary>Returns null if the program is not running.</summary>
     public ProgramMemory? MeasureMemory(ProgramId id) =>
         _runningIndexes.TryGetValue(id, out var index) ? source.MeasureMemory(index) : null;
+
+    /// <summary>Returns the total usage of running programs, or nulls if there are none.</summary>
+    public (double? Cores, ProgramMemory? Memory) Sum(IReadOnlyList<ProgramId> programs)
+    {
+        if (programs.Count == 0)
+        {
+            return (null, null);
+        }
+
+        var parts = programs.Select(id => source.MeasureMemory(_runningIndexes[id])).ToList();
+        var accuracy = parts.Exists(part => part.Accuracy == MemoryAccuracy.Pending)
+            ? MemoryAccuracy.Pending
+            : parts.Max(part => part.Accuracy);
+        return (HasCpuUsage ? programs.Sum(GetCores) : null, new ProgramMemory(parts.Sum(part => part.Bytes), accuracy));
+    }
 }

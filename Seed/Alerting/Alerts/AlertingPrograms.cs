@@ -28,7 +28,11 @@ internal sealed class AlertingPrograms
     /// <summary>Includes the subjects of fleet alerts, to which any node can contribute.</summary>
     public IEnumerable<AlertingProgram> GetList(string nodeId) => Sort(_subjectsByNode[nodeId])
         .Concat(Sort(_subjectsByNode[AlertKey.SeedNode]))
-        .Select(subject => new AlertingProgram { Program = subject.Program, User = subject.User })
+        .Select(subject => new AlertingProgram
+        {
+            Program = subject.Program,
+            User = subject.IncludesPeople ? UserMetrics.AllUsers : subject.User,
+        })
         .Distinct();
 
     private static IEnumerable<ProgramSubject> Sort(IEnumerable<ProgramSubject> subjects) =>

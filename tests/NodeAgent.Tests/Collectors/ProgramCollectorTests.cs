@@ -137,6 +137,60 @@ public sealed class ProgramCollectorTests
         Assert.Equal((0, 0), GetUserValues("gone"));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData(UserMetrics.AllUsers)]
+    public void An_open_alert_with_a_former_name_keeps_measuring_its_programs(string user)
+    {
+        const string Former = "invoice-service";
+        Run("invoice-service-api", 100, cores: 1);
+        Run("invoice-service-worker", 200, cores: 0.5, user: "ann");
+        Run("other", 900, cores: 2);
+        _source.Renamed.AddRange((Former, "invoice-service-api"), (Former, "invoice-service-api"), (Former, "invoice-service-worker"));
+        _watched.SetAlerting([new() { Program = Former, User = user }]);
+        Advance(11);
+        Assert.Equal((1.5, 300e6), GetValues(Former));
+
+        _source.Accuracy = MemoryAccuracy.Pending;
+        Advance(10);
+        Assert.Equal((1.5, double.NaN), GetValues(Former));
+
+        _source.Running.Clear();
+        Advance(20);
+        Assert.Equal((double.NaN, double.NaN), GetValues(Former));
+
+        _watched.SetAlerting([]);
+        Advance(10);
+        Assert.DoesNotContain(Former, Followed);
+    }
+
+    [Theory]
+    [InlineData("", 3e6)]
+    [InlineData(UserMetrics.AllUsers, double.NaN)]
+    public void An_open_alert_without_a_user_counts_the_programs_of_people_once(string user, double expectedMemory)
+    {
+        Run("train.py", 1, user: "ann");
+        Run("train.py", 2, user: "chen");
+        _watched.SetAlerting([new() { Program = "train.py", User = user }]);
+        Advance(11);
+
+        Assert.Equal(expectedMemory, GetValues("train.py").Memory);
+        Assert.Equal((1e6, 2e6), (GetValues("train.py", "ann").Memory, GetValues("train.py", "chen").Memory));
+    }
+
+    [Fact]
+    public void A_service_that_has_exited_is_not_replaced_by_the_program_of_a_person()
+    {
+        Run("sshd", 500);
+        Run("sshd", 5, user: "ann");
+        Advance(11);
+        _watched.SetAlerting([new() { Program = "sshd" }]);
+        _source.Running.Remove(new ProgramId("sshd"));
+        Advance(30);
+
+        Assert.Equal((double.NaN, double.NaN), GetValues("sshd"));
+    }
+
     [Fact]
     public void A_former_name_in_a_rule_is_an_error_that_gives_the_new_name()
     {
@@ -149,7 +203,7 @@ public sealed class ProgramCollectorTests
         Assert.Equal(
             "program \"node-MainThread index.js\" (the name has changed; in the rule, use \"node shop/index.js\")",
             Assert.Single(_collector.Errors).Text);
-        Assert.Equal(["node shop/index.js"], Followed);
+        Assert.Equal(["node shop/index.js", "node-MainThread index.js"], Followed);
 
         _source.Renamed.Clear();
         _source.HiddenReason = "hidepid";

@@ -1,13 +1,17 @@
 using System.Runtime.InteropServices;
 using ClusterMonitor.NodeAgent.Collectors.Programs;
+using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Processes;
 
 /// <summary>Finds the program and the user of each scanned process, and the patterns of process rules that it matches.</summary>
-internal sealed class ProcessIdentifier(ProcessCgroups cgroups)
+internal sealed class ProcessIdentifier(ProcessCgroups cgroups, WorkingDirectoryResolver directories)
 {
     private const int MaxIntervalScans = 60;
     private const int MaxIntervalScansWithPatterns = 5;
+
+    /// <summary>Most scripts end sooner, and are not worth a request to the helper.</summary>
+    private const int MinScansBeforeRequest = 2;
 
     private readonly List<ProcessRead> _reads = [];
     private ImmutableArray<string> _patterns = [];
@@ -57,6 +61,8 @@ internal sealed class ProcessIdentifier(ProcessCgroups cgroups)
             {
                 Identify(read);
             }
+
+            directories.StartRequest();
         }
         finally
         {
@@ -73,10 +79,12 @@ internal sealed class ProcessIdentifier(ProcessCgroups cgroups)
         }
 
         var isBootstrap = process.Identity.IsBootstrap && Interpreter.Find(process.Identity.Name.Executable) == leader.Identity.Interpreter;
-
-        // PID 1 also adopts the daemons that other processes fork.
-        return isBootstrap || (process.Stat.IsForked && !parent.HasExited && parent.Pid != 1) ? leader : null;
+        return isBootstrap || IsForkedByParent(process) ? leader : null;
     }
+
+    /// <summary>PID 1 also adopts the daemons that other processes fork.</summary>
+    private static bool IsForkedByParent(TrackedProcess process) =>
+        process is { Stat.IsForked: true, Parent: { HasExited: false, Pid: not 1 } };
 
     private void IdentifyKernelThread(TrackedProcess process)
     {
@@ -89,7 +97,7 @@ internal sealed class ProcessIdentifier(ProcessCgroups cgroups)
 
     private bool IsDue(TrackedProcess process)
     {
-        if (process.Schedule.HasChanged(process.Stat) || process.Identity.Matches is null)
+        if (process.Schedule.HasChanged(process.Stat) || process.Identity is { Matches: null } or { IsNamePending: true })
         {
             return true;
         }
@@ -108,7 +116,7 @@ internal sealed class ProcessIdentifier(ProcessCgroups cgroups)
         if (commandLine is not { Length: > 0 } && !hasChanged)
         {
             // The process hangs or is exiting, and keeps its name.
-            process.Identity = commandLine is null ? previous : previous with { Matches = 0, SourceHash = null };
+            process.Identity = commandLine is null ? previous : previous with { Matches = 0, SourceHash = null, IsNamePending = false };
             return;
         }
 
@@ -128,7 +136,8 @@ internal sealed class ProcessIdentifier(ProcessCgroups cgroups)
         var kernelName = process.Stat.Name.ToString();
         var cgroup = cgroups.Read(process);
         var isProvisional = line.IsEmpty;
-        var name = ProgramNamer.GetName(line, kernelName, new ProcessLocation(read.IsComplete ? read.WorkingDirectory : "", GetService));
+        var isNamePending = false;
+        var name = ProgramNamer.GetName(line, kernelName, new ProcessLocation(GetWorkingDirectory, GetService));
         var isBootstrap = line.HasInlineCode || line.Script.StartsWith("joblib.externals.loky.", StringComparison.Ordinal);
 
         // A short command can exit during the scan. It has most likely run as the user of its parent.
@@ -142,15 +151,25 @@ internal sealed class ProcessIdentifier(ProcessCgroups cgroups)
             Interpreter = line.Script.Length > 0 ? line.Interpreter : null,
             IsBootstrap = isBootstrap,
             Matches = commandLine is null ? null : Match(line, name),
-            SourceHash = isProvisional ? null : hash.ToHashCode(),
+            IsNamePending = isNamePending,
+            SourceHash = isProvisional || isNamePending ? null : hash.ToHashCode(),
         };
 
         // A worker whose main process has exited keeps its name.
-        process.Leader = FindLeader(process) ?? (hasChanged ? null : process.Leader);
+        process.Leader = FindLeader(process) ?? (hasChanged || process.Leader is { Identity.IsNamePending: true } ? null : process.Leader);
+
+        string GetWorkingDirectory()
+        {
+            // A server can fork workers faster than the helper is asked.
+            var source = IsForkedByParent(process) ? process.Parent!.Leader ?? process.Parent : process;
+            var directory = read.WorkingDirectory ?? directories.Find(source, mayRequest: process.Schedule.Age >= MinScansBeforeRequest);
+            isNamePending = directory is null;
+            return directory ?? "";
+        }
 
         string GetService()
         {
-            var service = cgroups.GetService(cgroup, TimeSpan.FromSeconds(process.Schedule.Age));
+            var service = isNamePending ? null : cgroups.GetService(cgroup, TimeSpan.FromSeconds(process.Schedule.Age));
             isProvisional = service is null;
             return service ?? "";
         }
@@ -176,13 +195,12 @@ internal sealed class ProcessIdentifier(ProcessCgroups cgroups)
 
         public byte[]? CommandLine { get; private set; }
 
-        public string WorkingDirectory { get; private set; } = "";
+        public string? WorkingDirectory { get; private set; }
 
         public override void Execute()
         {
             CommandLine = ProcessFileRead.ReadAll(Path);
-            var target = NativeMethods.ReadLink($"{process.Directory}/cwd") ?? "";
-            WorkingDirectory = target.Replace(" (deleted)", "", StringComparison.Ordinal);
+            WorkingDirectory = ReadWorkingDirectoriesTask.Read(process.Directory);
         }
     }
 }

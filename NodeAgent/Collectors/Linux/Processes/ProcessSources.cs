@@ -13,10 +13,12 @@ internal sealed class ProcessSources(string root, TimeProvider time, ContainerNa
 
     public HelperClient Helper => helper;
 
+    public WorkingDirectoryResolver WorkingDirectories { get; } = new($"{root}/proc", helper, time);
+
     /// <summary>Gets the accounts. If the host is mounted in a container, NSS would return those of the container's image.</summary>
     public UserDirectory Users { get; } = new(root, time, root.Length == 0 ? NativeMethods.GetAccount : null);
 
     /// <param name="maxOpenFiles">The number of files that stay open between scans.</param>
     public ProcessScanner CreateScanner(int maxOpenFiles = 0) =>
-        new(ProcPath, new ProcessIdentifier(new ProcessCgroups(ProcPath, Cgroups, containers)), maxOpenFiles);
+        new(ProcPath, new ProcessIdentifier(new ProcessCgroups(ProcPath, Cgroups, containers), WorkingDirectories), maxOpenFiles);
 }

@@ -50,7 +50,10 @@ internal sealed class ProgramUsage(ProgramId id, ProgramName name)
 
     /// <param name="interval">The time between the last two scans.</param>
     public ProgramReading ToReading(TimeSpan interval) =>
-        new(id, ProcessCollector.ToCpuPermyriad(_cpuTicks, interval) / 10_000.0, Processes.Count > 0 ? GetMemory().Bytes : null);
+        new(id, ProcessCollector.ToCpuPermyriad(_cpuTicks, interval) / 10_000.0, Processes.Count > 0 ? GetMemory().Bytes : null)
+        {
+            IsNamePending = Processes.Count > 0 && Processes.TrueForAll(process => process.IsNamePending),
+        };
 
     /// <param name="interval">The time between the last two scans.</param>
     public ProcessSample ToSample(TimeSpan interval)

@@ -32,6 +32,8 @@ internal sealed class TrackedProcess(int pid, string directory)
 
     public ProgramName Name => (Leader ?? this).Identity.Name;
 
+    public bool IsNamePending => (Leader ?? this) is { Identity.IsNamePending: true, HasExited: false };
+
     public IdentitySchedule Schedule { get; } = new();
 
     /// <summary>Gets or sets the program in which the process was last counted.</summary>

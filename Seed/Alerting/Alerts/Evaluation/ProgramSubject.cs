@@ -10,7 +10,7 @@ namespace ClusterMonitor.Seed.Alerting.Alerts.Evaluation;
 internal sealed record ProgramSubject(string Program, string User)
 {
     /// <summary>Whether the series of all people count, because the alert belongs to a query that may have summed them.</summary>
-    private bool IncludesPeople { get; init; }
+    public bool IncludesPeople { get; private init; }
 
     /// <summary>Returns null if the alert is about neither.</summary>
     public static ProgramSubject? Find(Condition condition, IEnumerable<KeyValuePair<string, string>> attributes)

@@ -42,7 +42,7 @@ public sealed class ProgramAlertTests
     [Theory]
     [InlineData("program_memory_usage", "a", "train.py/ann")]
     [InlineData("program_memory_usage", "b", null)]
-    [InlineData("sum by (node, program) (program_memory_usage)", "a", "train.py/")]
+    [InlineData("sum by (node, program) (program_memory_usage)", "a", "train.py/*")]
     [InlineData("sum by (user) (user_memory_usage)", "b", "/ann")]
     [InlineData("sum by (node) (program_memory_usage)", "a", null)]
     public void Agents_are_told_about_the_subject_of_a_query_alert(string query, string node, string? expected)

@@ -1,0 +1,112 @@
+using ClusterMonitor.NodeAgent.Helper;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Linux.Processes;
+
+/// <summary>
+/// Asks the helper for the working directories of other users' processes, which require CAP_SYS_PTRACE. This class is thread-safe.
+/// </summary>
+internal sealed class WorkingDirectoryResolver(string procPath, HelperClient helper, TimeProvider time)
+{
+    private const int MaxProcessesPerRequest = 2_000;
+
+    /// <summary>Each request starts a helper process.</summary>
+    private static readonly TimeSpan RequestInterval = TimeSpan.FromSeconds(10);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<int, Entry> _entries = [];
+    private readonly List<Entry> _waiting = [];
+    private long? _requestTimestamp;
+    private bool _isRefused;
+
+    /// <summary>Gets a task that completes when the current request has a result.</summary>
+    public Task Completion { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Returns the directory, an empty string if it cannot be read, or null if it is not known yet.</summary>
+    /// <param name="mayRequest">Whether to include the process in the next request.</param>
+    public string? Find(TrackedProcess process, bool mayRequest)
+    {
+        // A script can change its directory and then start another program in the same process.
+        var program = (process.Stat.StartTicks, process.Stat.Name);
+        lock (_lock)
+        {
+            if (_entries.TryGetValue(process.Pid, out var entry) && entry.Program == program)
+            {
+                return entry.Directory;
+            }
+
+            if (_isRefused || !helper.IsAvailable)
+            {
+                return "";
+            }
+
+            if (mayRequest)
+            {
+                _waiting.Add(_entries[process.Pid] = new Entry(process.Pid, program));
+            }
+
+            return null;
+        }
+    }
+
+    /// <summary>Starts a request for the waiting processes, unless the previous one is too recent.</summary>
+    public void StartRequest()
+    {
+        lock (_lock)
+        {
+            var isTooEarly = _requestTimestamp is { } timestamp && time.GetElapsedTime(timestamp) < RequestInterval;
+            if (_waiting.Count == 0 || isTooEarly || !Completion.IsCompleted)
+            {
+                return;
+            }
+
+            foreach (var pid in _entries.Keys.Where(pid => !Directory.Exists($"{procPath}/{pid}")))
+            {
+                _entries.Remove(pid);
+            }
+
+            _waiting.RemoveAll(entry => _entries.GetValueOrDefault(entry.Pid) != entry);
+            var entries = _waiting.Take(MaxProcessesPerRequest).ToList();
+            _waiting.RemoveRange(0, entries.Count);
+            if (entries.Count > 0)
+            {
+                _requestTimestamp = time.GetTimestamp();
+                Completion = Task.Run(() => RequestAsync(entries));
+            }
+        }
+    }
+
+    private async Task RequestAsync(List<Entry> entries)
+    {
+        Dictionary<int, string> directories = [];
+        var isRefused = false;
+        try
+        {
+            var pids = entries.ConvertAll(entry => $"{entry.Pid}");
+            var lines = await helper.RequestWithStartupRetriesAsync(ReadWorkingDirectoriesTask.Name, pids).ConfigureAwait(false);
+            directories = lines.Select(ReadWorkingDirectoriesTask.ParseLine).ToDictionary();
+        }
+        catch (IOException e)
+        {
+            // The helper logs why it has refused or failed, and these programs are named without their directory.
+            isRefused = e is HelperException { IsRejection: true };
+        }
+
+        lock (_lock)
+        {
+            _isRefused = isRefused;
+            foreach (var entry in entries)
+            {
+                entry.Directory = directories.GetValueOrDefault(entry.Pid, "");
+            }
+        }
+    }
+
+    private sealed class Entry(int pid, (long StartTicks, ProcessName Name) program)
+    {
+        public int Pid => pid;
+
+        public (long StartTicks, ProcessName Name) Program => program;
+
+        public string? Directory { get; set; }
+    }
+}

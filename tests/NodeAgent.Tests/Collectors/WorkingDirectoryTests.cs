@@ -1,0 +1,139 @@
+using ClusterMonitor.NodeAgent.Collectors.Programs;
+using ClusterMonitor.NodeAgent.Helper;
+using ClusterMonitor.NodeAgent.Tests.Helper;
+
+namespace ClusterMonitor.NodeAgent.Tests.Collectors;
+
+/// <summary>Names scripts whose working directory only the helper can read.</summary>
+[LinuxOnly]
+public sealed class WorkingDirectoryTests : IDisposable
+{
+    private readonly ProcessTree _tree = new();
+    private readonly ProcessTree _privileged = new();
+    private readonly FakeHelperHost _helper;
+    private string _allowedTask = ReadWorkingDirectoriesTask.Name;
+
+    public WorkingDirectoryTests() => _helper = new FakeHelperHost(_tree.Files.Root)
+    {
+        LoadConfig = () => new HelperConfig([_allowedTask], _privileged.Files.Root, () => throw new InvalidOperationException()),
+    };
+
+    public void Dispose()
+    {
+        _helper.Dispose();
+        _tree.Dispose();
+        _privileged.Dispose();
+    }
+
+    [Fact]
+    public async Task One_script_name_in_two_directories_is_two_programs_with_no_series_under_the_shared_name()
+    {
+        var programs = new ProgramCollector(_tree.Collector, _tree.Watched);
+        _tree.Watched.Update([], [], "node*");
+        Start(10, "/home/ann/shop/releases/42");
+        Start(11, "/home/ann/my blog (deleted)");
+
+        await ResolveAsync(programs);
+        Assert.DoesNotContain(programs.Descriptors, series => series.Attribute("program") is not null);
+        Assert.Equal(("node shop/index.js", "node my blog/index.js"), (_tree.GetName(10), _tree.GetName(11)));
+
+        for (var i = 0; i < ProgramCollector.IntervalTicks; i++)
+        {
+            _tree.Collect(programs);
+        }
+
+        Assert.Equal(
+            ["node my blog/index.js", "node shop/index.js"],
+            programs.Descriptors.Select(series => series.Attribute("program")).OfType<string>().Distinct());
+    }
+
+    [Fact]
+    public async Task A_process_rule_is_unknown_until_the_name_is_known_and_other_rules_are_not_affected()
+    {
+        var counter = new WatchedProcessCollector(_tree.Collector, _tree.Watched);
+        var counts = new long[3];
+        _tree.Watched.Update(["node shop/index.js", "node shop/worker.js", "node index.js"], []);
+        Start(10, "/srv/shop");
+
+        _tree.Collect(counter);
+        Assert.Equal((MetricValue.Missing, 0, 1), GetCounts());
+        Assert.Empty(counter.Errors);
+
+        await ResolveAsync(counter);
+        Assert.Equal((1, 0, 1), GetCounts());
+
+        (long, long, long) GetCounts()
+        {
+            counter.Write(counts);
+            var byCommand = counter.Descriptors.Select(series => series.Attribute("command")!).Zip(counts).ToDictionary();
+            return (byCommand["node shop/index.js"], byCommand["node shop/worker.js"], byCommand["node index.js"]);
+        }
+    }
+
+    [Fact]
+    public async Task Other_scanners_and_new_workers_have_the_name_at_once()
+    {
+        Start(10, "/srv/shop");
+        await ResolveAsync();
+        _tree.With(new FakeProcess(11, "node", "node|index.js") { Parent = 10, IsForked = true, StartTicks = 200 });
+
+        using var scanner = _tree.Sources.CreateScanner();
+        scanner.Identifier.NextPatterns = ["node shop/index.js"];
+        scanner.Scan();
+        Assert.Equal(2, WatchedProcessCollector.Count(scanner, 0));
+    }
+
+    [Fact]
+    public async Task A_daemon_whose_parent_exits_at_once_is_named_after_its_own_directory()
+    {
+        Start(10, "/srv/shop");
+        _tree.With(new FakeProcess(11, "node", "node|index.js") { Parent = 10, IsForked = true, StartTicks = 200 });
+        _privileged.With(new FakeProcess(11, "node") { WorkingDirectory = "/srv/shop" });
+        _tree.Collect();
+        _tree.Remove(10);
+
+        await ResolveAsync();
+        Assert.Equal("node shop/index.js", _tree.GetName(11));
+    }
+
+    [Fact]
+    public async Task A_reused_process_id_does_not_inherit_the_directory()
+    {
+        Start(10, "/srv/shop");
+        await ResolveAsync();
+        _tree.With(new FakeProcess(10, "node", "node|index.js") { StartTicks = 300 });
+
+        using var scanner = _tree.Sources.CreateScanner();
+        scanner.Scan();
+        Assert.Equal("node index.js", scanner.Processes[0].Name.Text);
+    }
+
+    [Fact]
+    public async Task If_the_helper_refuses_scripts_are_named_after_their_service_without_further_delay()
+    {
+        _allowedTask = ReadProcessMemoryTask.Name;
+        Start(10, "/srv/shop");
+        await ResolveAsync();
+        _tree.With(new FakeProcess(11, "node", "node|index.js") { Cgroup = "system.slice/blog.service" });
+        _tree.Collect();
+
+        Assert.Equal(("node index.js", "node index.js (blog)"), (_tree.GetName(10), _tree.GetName(11)));
+        Assert.DoesNotContain(_tree.Collector.Programs.ToArray(), program => program.IsNamePending);
+    }
+
+    private void Start(int pid, string directory)
+    {
+        var process = new FakeProcess(pid, "node", "node|index.js") { User = ProcessTree.Ann };
+        _tree.With(process);
+        _privileged.With(process with { WorkingDirectory = directory });
+    }
+
+    private async Task ResolveAsync(params ICollector[] dependents)
+    {
+        for (var i = 0; i < 4; i++)
+        {
+            _tree.Collect(dependents);
+            await _tree.Sources.WorkingDirectories.Completion;
+        }
+    }
+}
