@@ -44,7 +44,7 @@ internal sealed class ProcessListMerger
             return null;
         }
 
-        var hint = SpellingSuggester.FormatHint(user, list.Users);
+        var hint = user.All(char.IsAsciiDigit) ? "; if the account has a name, use that" : SpellingSuggester.FormatHint(user, list.Users);
         return list.BusiestOnly
             ? $"only the top eight programs of each node are stored, and {user} ran none of them{hint}"
             : $"{user} has no processes{hint}";

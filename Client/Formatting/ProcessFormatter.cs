@@ -20,6 +20,15 @@ internal static class ProcessFormatter
 
     public static string FormatPid(int pid, int count) => GetPid(pid, count)?.ToString(CultureInfo.InvariantCulture) ?? "-";
 
+    /// <summary>Shortens the name of a row, and keeps the number of processes at its end.</summary>
+    public static string ShortenName(string name, int width, string ellipsis)
+    {
+        var suffix = name.LastIndexOf(" ×", StringComparison.Ordinal) is >= 0 and var index ? name[index..] : "";
+        return suffix.Length + ellipsis.Length < width
+            ? LineFitter.Shorten(name[..^suffix.Length], width - suffix.Length, ellipsis) + suffix
+            : LineFitter.Shorten(name, width, ellipsis);
+    }
+
     /// <summary>Determines whether a program has several large rows, whose sum would count their shared memory repeatedly.</summary>
     public static bool HasPool(IEnumerable<(string Node, string Name, string User, long Bytes)> rows) =>
         rows.Where(row => row.Bytes >= MinWorkerBytes).CountBy(row => (row.Node, row.Name, row.User)).Any(program => program.Value > 1);

@@ -28,6 +28,9 @@ public sealed record OutputColumn(string Heading, OutputColumnKind Kind, int Pri
     /// <summary>Gets the width below which free text is not shortened.</summary>
     public int MinTextWidth { get; init; } = 20;
 
+    /// <summary>Gets the function that shortens a cell, given the width and the ellipsis.</summary>
+    public Func<string, int, string, string> Shorten { get; init; } = LineFitter.Shorten;
+
     /// <summary>Gets the lines that explain symbols in the cells. They follow the table if the column is shown.</summary>
     public IReadOnlyList<string> Footnotes { get; init; } = [];
 

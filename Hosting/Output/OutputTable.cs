@@ -130,7 +130,7 @@ public sealed class OutputTable(IReadOnlyList<OutputColumn> columns, IEnumerable
         var line = new StringBuilder().Append(' ', Indent);
         foreach (var (index, column) in columns.Index().Where(column => widths[column.Index] > 0))
         {
-            var text = LineFitter.Shorten(row[index], widths[index], format.Ellipsis);
+            var text = column.Shorten(row[index], widths[index], format.Ellipsis);
             var padding = widths[index] - DisplayWidth.GetTextWidth(text);
             if (column.Kind == OutputColumnKind.Number)
             {

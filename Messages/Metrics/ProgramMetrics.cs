@@ -23,6 +23,9 @@ public static class ProgramMetrics
     /// <summary>The length at which process lists truncate a name, so that such a name still identifies its series.</summary>
     public const int MaxNameLength = 60;
 
+    /// <summary>Precedes the name of a script until its directory is known.</summary>
+    public const string UnknownDirectory = ".../";
+
     /// <summary>The characters that have a meaning in selectors and patterns.</summary>
     private static readonly SearchValues<char> ReservedCharacters = SearchValues.Create(",{}*?!\"'");
 

@@ -12,6 +12,8 @@ internal static class ProcessListCommand
     /// <summary>The usual width of PID, USER, CPU and MEM. A long name displaces the remaining columns.</summary>
     private const int MainColumnsWidth = 42;
 
+    private const int UsualUserWidth = 10;
+
     private static readonly TimeSpan FleetTimeout = TimeSpan.FromSeconds(30);
 
     public static void AddTo(ProgramCommand group)
@@ -164,7 +166,12 @@ internal static class ProcessListCommand
         });
         var legend = GetMemoryLegend(processes);
         var nodeWidth = showNode ? processes.Select(process => process.Node.Length).DefaultIfEmpty().Max() : 0;
-        var name = Text("NAME") with { MinTextWidth = Math.Max(20, (output.Width ?? 0) - MainColumnsWidth - nodeWidth) };
+        var extraUserWidth = processes.Select(process => (process.User?.Length ?? 0) - UsualUserWidth).Append(0).Max();
+        var name = Text("NAME") with
+        {
+            MinTextWidth = Math.Max(20, (output.Width ?? 0) - MainColumnsWidth - nodeWidth - extraUserWidth),
+            Shorten = ProcessFormatter.ShortenName,
+        };
         OutputColumn[] columns =
         [
             Value("NODE"), Number("PID", showNode ? 1 : Required), name, Value("USER"), Number("CPU"),

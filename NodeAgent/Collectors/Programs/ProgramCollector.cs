@@ -87,7 +87,7 @@ internal sealed class ProgramCollector(IProgramSource source, WatchList watched)
         {
             var usage = _users.GetUsage(user);
             _values.Add(EncodeCpu(_readings.HasCpuUsage ? usage.Cores : null));
-            _values.Add(EncodeMemory(usage.MemoryBytes));
+            _values.Add(usage.IsMemoryKnown ? EncodeMemory(usage.MemoryBytes) : MetricValue.Missing);
         }
 
         if (hasChanged)
@@ -176,11 +176,9 @@ internal sealed class ProgramCollector(IProgramSource source, WatchList watched)
             return;
         }
 
-        List<CollectorError> errors = [.. FindOutdatedNames()];
+        List<CollectorError> errors = [.. FindBlindRules()];
         if (source.HiddenReason is { } reason)
         {
-            // A rule does not become right because its program is hidden.
-            errors.AddRange(Errors.Where(error => watched.Programs.Contains(error.Subject)).Except(errors).ToList());
             errors.Add(new CollectorError("processes", reason));
         }
 
@@ -200,17 +198,17 @@ internal sealed class ProgramCollector(IProgramSource source, WatchList watched)
         }
     }
 
-    /// <summary>Finds the names in rules that match no running program, but that one of them had before version 0.8.0.</summary>
-    private IEnumerable<CollectorError> FindOutdatedNames()
+    /// <summary>Finds the names in rules that match no program because it is hidden, or has been renamed in version 0.8.0.</summary>
+    private IEnumerable<CollectorError> FindBlindRules()
     {
         var current = _programs.FindAll(id => _alertingPrograms.FindSuccessors(id) is null);
         foreach (var pattern in watched.Programs.Where(pattern => !current.Exists(id => NamePattern.Matches(pattern, id.Name))))
         {
             var names = source.RenamedPrograms.Where(renamed => NamePattern.Matches(pattern, renamed.Former))
                 .Select(renamed => $"\"{renamed.Current}\"").Distinct().Order(StringComparer.Ordinal).Take(3).ToList();
-            if (names.Count > 0)
+            var text = names.Count > 0 ? $"the name has changed; in the rule, use {string.Join(" or ", names)}" : source.HiddenReason;
+            if (text is not null)
             {
-                var text = $"the name has changed; in the rule, use {string.Join(" or ", names)}";
                 yield return new CollectorError($"program \"{NameSanitizer.Sanitize(pattern)}\"", text) { Subject = pattern };
             }
         }

@@ -1,9 +1,14 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Programs;
 
-internal readonly record struct UserUsage(double Cores, long MemoryBytes)
+/// <param name="PendingBytes">The part of the memory that is a first estimate, which can be several times too high.</param>
+internal readonly record struct UserUsage(double Cores, long MemoryBytes, long PendingBytes = 0)
 {
+    private const double MaxPendingShare = 0.1;
+
+    public bool IsMemoryKnown => PendingBytes <= MaxPendingShare * MemoryBytes;
+
     public static UserUsage operator +(UserUsage left, UserUsage right) =>
-        new(left.Cores + right.Cores, left.MemoryBytes + right.MemoryBytes);
+        new(left.Cores + right.Cores, left.MemoryBytes + right.MemoryBytes, left.PendingBytes + right.PendingBytes);
 }
 
 /// <summary>Sums the programs of each user, and selects the people who have their own series. A node without people has none.</summary>
@@ -41,8 +46,9 @@ internal sealed class UserSelector
 
         foreach (var (id, cores, bytes) in readings.All)
         {
-            var measured = bytes >= MinMeasuredBytes ? readings.MeasureMemory(id)?.Bytes : bytes;
-            Add(id.User.Length == 0 ? UserMetrics.SystemAccounts : id.User, new UserUsage(cores, measured ?? 0));
+            var memory = (bytes >= MinMeasuredBytes ? readings.MeasureMemory(id) : null) ?? new ProgramMemory(bytes ?? 0);
+            var pendingBytes = memory.Accuracy == MemoryAccuracy.Pending ? memory.Bytes : 0;
+            Add(id.User.Length == 0 ? UserMetrics.SystemAccounts : id.User, new UserUsage(cores, memory.Bytes, pendingBytes));
         }
 
         var people = _usageByUser.Keys.Where(user => user is not (UserMetrics.SystemAccounts or UserMetrics.OtherPeople)).ToList();

@@ -46,7 +46,7 @@ internal static class BusyProcessDetector
 
         var minChange = MinChangeInCores / Math.Clamp(loadPerCore, 1, MaxLoadPerCore);
         var busy = new List<(double Usage, BusyProcess Process)>();
-        foreach (var (program, usage) in usageByProgram)
+        foreach (var (program, usage) in usageByProgram.Where(pair => !pair.Key.IsSuperseded(usageByProgram.Keys)))
         {
             // Older agents store no user. Without their samples, every busy program would be new after an upgrade.
             if (program.User.Length > 0 && usageByProgram.TryGetValue(program with { User = "" }, out var withoutUser))

@@ -29,6 +29,7 @@ internal static class TopConsumers
         }
 
         var largest = peaks
+            .Where(p => !p.Key.IsSuperseded(peaks.Keys))
             .Where(p => p.Value.ResidentBytes >= MaxHelperBytes
                 || !HelperPrograms.IsRunByAgent(ProcessSample.FormatName(p.Key.Name, p.Key.Script), hasPackageChanges: false))
             .OrderByDescending(p => p.Value.ResidentBytes);

@@ -10,13 +10,16 @@ internal sealed class NodeTables
     {
         {
             new("NAME", 15, 24, 40, 0),
-            (cell, process, _) => ProcessNameRenderer.Draw(cell, process.Name, process.Script, process.Count, cell.DefaultStyle)
+            (cell, process, _) => cell.DrawText(
+                ProcessFormatter.ShortenName(
+                    ProcessSample.FormatName(process.Name, process.Script, process.Count), cell.Position.Width, $"{cell.Theme.Ellipsis}"),
+                cell.DefaultStyle)
         },
         {
             new("PID", 7, 7, 8, 3, RightAligned: true, MinTableWidth: 58),
             (cell, process, _) => cell.DrawNumber(ProcessFormatter.FormatPid(process.Pid, process.Count), cell.MutedStyle)
         },
-        { new("USER", 8, 8, 16, 2, MinTableWidth: MinWidthForUser), (cell, process, _) => cell.DrawText(process.User, cell.MutedStyle) },
+        { new("USER", 8, 8, 16, 2, MinTableWidth: MinWidthForUser), (cell, process, _) => cell.DrawName(process.User, cell.MutedStyle) },
         { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, process, _) => DrawCpu(cell, process.CpuPermyriad / 10_000.0) },
         {
             new("MEM", 8, 8, 9, 1, RightAligned: true),

@@ -14,7 +14,10 @@ internal enum ProcessOrder
 }
 
 /// <param name="Depth">The depth in the process tree, or 0 if the parent is not in the list.</param>
-internal sealed record ProcessRow(ProcessLine Process, int Depth);
+internal sealed record ProcessRow(ProcessLine Process, int Depth)
+{
+    public string Name => ProcessSample.FormatName(Process.Name, Process.Script, Process.Count);
+}
 
 /// <summary>A selectable list of the processes on a node that match the filter, shown as a sorted list or as a tree.</summary>
 internal sealed class ProcessRowList : RowList<ProcessRow>

@@ -56,7 +56,7 @@ internal sealed class ProcessesView : IView
             {
                 new("USER", 8, 10, 16, 4),
                 (cell, row, _) =>
-                    cell.DrawText(row.Process.User, row.Process.User == "root" ? cell.GetStyle(cell.Theme.Warning) : cell.DefaultStyle)
+                    cell.DrawName(row.Process.User, row.Process.User == "root" ? cell.GetStyle(cell.Theme.Warning) : cell.DefaultStyle)
             },
             { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, row, _) => DrawCpu(cell, row.Process.CpuPermyriad / 10_000.0) },
             {
@@ -151,7 +151,7 @@ internal sealed class ProcessesView : IView
         // The frame takes eight columns, and the name of the node matters more than this legend.
         var title = $"processes on {nodeName}{(_rows.Filter.Length > 0 ? $": {_rows.Filter}" : "")}";
         var extendedNote = $"{note}, {ProcessFormatter.SharedMemoryLegend}";
-        var rows = _rows.Rows.Select(row => (nodeName, row.Process.Name, row.Process.User, row.Process.ResidentBytes));
+        var rows = _rows.Rows.Select(row => (nodeName, row.Name, row.Process.User, row.Process.ResidentBytes));
         if (isLoaded && title.Length + extendedNote.Length + 8 < area.Width && ProcessFormatter.HasPool(rows))
         {
             note = extendedNote;
@@ -235,7 +235,9 @@ internal sealed class ProcessesView : IView
     private static void DrawName(TableCell cell, ProcessRow row)
     {
         var indent = Math.Min(2 * row.Depth, Math.Max(0, cell.Position.Width - 12));
-        ProcessNameRenderer.Draw(cell, row.Process.Name, row.Process.Script, row.Process.Count, cell.NameStyle, indent);
+        var width = cell.Position.Width - indent;
+        var name = ProcessFormatter.ShortenName(row.Name, width, $"{cell.Theme.Ellipsis}");
+        cell.Screen.DrawField(cell.Position.X + indent, cell.Y, name, width, cell.NameStyle);
     }
 
     private static bool CanRunAction(AppState state) =>

@@ -179,6 +179,21 @@ public sealed class ProgramCollectorTests
     }
 
     [Fact]
+    public void The_memory_of_a_user_is_unknown_until_their_pool_has_been_measured()
+    {
+        Run("pool.py", 1800, user: "ann");
+        Run("bash", 5, user: "chen");
+        _source.Accuracy = MemoryAccuracy.Pending;
+        Advance(11);
+        Assert.Equal(((0, double.NaN), (0, 5e6)), (GetUserValues("ann"), GetUserValues("chen")));
+
+        Run("pool.py", 200, user: "ann");
+        _source.Accuracy = MemoryAccuracy.Measured;
+        Advance(10);
+        Assert.Equal((0, 200e6), GetUserValues("ann"));
+    }
+
+    [Fact]
     public void A_service_that_has_exited_is_not_replaced_by_the_program_of_a_person()
     {
         Run("sshd", 500);
@@ -208,7 +223,7 @@ public sealed class ProgramCollectorTests
         _source.Renamed.Clear();
         _source.HiddenReason = "hidepid";
         Advance(20);
-        Assert.Equal(["node-MainThread index.js", ""], _collector.Errors.Select(error => error.Subject));
+        Assert.Equal(["", "absent", "node-MainThread index.js"], _collector.Errors.Select(error => error.Subject).Order());
 
         _source.HiddenReason = null;
         _watched.Update([], [], "node shop/index.js");

@@ -114,7 +114,38 @@ public sealed class ProgramTableTests : IDisposable
         AddPool("gunicorn", 20, resident: 1_000, shared: 0);
         SetProportionalPages(20, 110);
         Assert.True(_tree.Collect()[0].IsMemoryEstimated);
-        Assert.Equal(2_200, (await _tree.MeasureAsync())[0].ResidentBytes / PageSize);
+        Assert.Equal(2_200, (await _tree.MeasureAsync(skippedTicks: 3))[0].ResidentBytes / PageSize);
+    }
+
+    [Fact]
+    public async Task A_pool_is_measured_again_when_one_worker_adds_private_memory()
+    {
+        AddPool("gunicorn", 10, resident: 1_000, shared: 0);
+        SetProportionalPages(10, 100);
+        await _tree.MeasureAsync();
+
+        _tree.With(new FakeProcess(100, "gunicorn") { ResidentPages = 2_500, CpuTicks = 1 });
+        SetProportionalPages(1, 1_600);
+        var estimate = _tree.Collect()[0];
+        var measurement = (await _tree.MeasureAsync(skippedTicks: 3))[0];
+
+        Assert.Equal((2_500, true), (estimate.ResidentBytes / PageSize, estimate.IsMemoryEstimated));
+        Assert.Equal((2_500, false), (measurement.ResidentBytes / PageSize, measurement.IsMemoryEstimated));
+    }
+
+    [Fact]
+    public void Long_names_that_differ_anywhere_are_separate_programs()
+    {
+        const string Name = "python3|/srv/customer-analytics-platform/nightly_recommendation_worker.py";
+        _tree.With(
+            new FakeProcess(100, "python3", Name),
+            new FakeProcess(101, "python3", Name.Replace("worker", "writer")),
+            new FakeProcess(102, "python3", Name.Replace("platform", "staging")));
+
+        var programs = _tree.Collect();
+
+        Assert.Equal(3, programs.Length);
+        Assert.All(programs, program => Assert.Matches(@"\Acustomer-analyti~[0-9a-f]{4}~ghtly_recommendation_w.{8}\z", program.Script));
     }
 
     [Fact]

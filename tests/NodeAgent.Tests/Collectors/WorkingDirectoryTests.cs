@@ -105,7 +105,7 @@ public sealed class WorkingDirectoryTests : IDisposable
 
         using var scanner = _tree.Sources.CreateScanner();
         scanner.Scan();
-        Assert.Equal("node index.js", scanner.Processes[0].Name.Text);
+        Assert.Equal("node .../index.js", scanner.Processes[0].Name.Text);
     }
 
     [Fact]
@@ -119,6 +119,41 @@ public sealed class WorkingDirectoryTests : IDisposable
 
         Assert.Equal(("node index.js", "node index.js (blog)"), (_tree.GetName(10), _tree.GetName(11)));
         Assert.DoesNotContain(_tree.Collector.Programs.ToArray(), program => program.IsNamePending);
+    }
+
+    [Theory]
+    [InlineData("exports", "etl", true)]
+    [InlineData("exports", "etl", false)]
+    [InlineData("etl", "exports", true)]
+    [InlineData("etl", "exports", false)]
+    public async Task If_PWD_differs_the_directory_that_contains_the_script_is_used(string current, string initial, bool needsHelper)
+    {
+        var process = new FakeProcess(10, "python3", "python3|load.py");
+        var host = needsHelper ? _privileged : _tree;
+        _tree.With(process);
+        host.Files.WithFile("srv/etl/load.py", "")
+            .WithFile("srv/exports/north.csv", "")
+            .WithFile("proc/10/environ", $"OLDPWD=/\0PWD=/srv/{initial}\0");
+        host.With(process with { WorkingDirectory = $"{host.Files.Root}/srv/{current}" });
+        File.CreateSymbolicLink($"{host.Files.Proc}/10/root", host.Files.Root);
+
+        await ResolveAsync();
+        Assert.Equal("python3 etl/load.py", _tree.GetName(10));
+    }
+
+    [Fact]
+    public void A_busy_script_that_always_ends_before_its_directory_is_known_gets_a_series()
+    {
+        var programs = new ProgramCollector(_tree.Collector, _tree.Watched);
+        var shell = new FakeProcess(5, "bash");
+        for (var run = 0; run < 120; run++)
+        {
+            var script = new FakeProcess(10 + run, "python3", "python3|job.py") { Parent = 5, CpuTicks = 40, StartTicks = 50_000 + run };
+            _tree.With(shell with { ChildCpuTicks = 90 * run, CpuTicks = run }, script).Collect(programs);
+            _tree.Remove(script.Pid);
+        }
+
+        Assert.Contains(programs.Descriptors, series => series.Attribute("program") == "python3 .../job.py");
     }
 
     private void Start(int pid, string directory)

@@ -55,6 +55,19 @@ public sealed class ProcessHistoryTests : ArchiveTestBase
     }
 
     [Fact]
+    public void Peak_memory_lists_a_script_without_its_directory_only_if_that_never_became_known()
+    {
+        Sample[] samples =
+        [
+            new(0, [], [Script with { Script = ".../report.py" }, Script with { Script = ".../spike.py" }]),
+            new(1000, [], [Script with { Script = "shop/report.py", ResidentBytes = 1 << 27 }]),
+        ];
+        Assert.Equal(
+            "peak memory: python3 .../spike.py ×4, 1.00 GiB; python3 shop/report.py ×4, 128 MiB",
+            TopConsumers.DescribeMemory([SampleColumns.Of(Array.Empty<int>(), samples)]));
+    }
+
+    [Fact]
     public async Task A_past_list_says_if_the_agent_could_not_see_all_processes()
     {
         var schema = new MetricSchema([MetricDescriptor.Of("system.processes.count", "{process}", MetricKind.Gauge, 0)]);

@@ -8,7 +8,11 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Processes;
 /// </summary>
 internal sealed class PoolMemory
 {
-    private const double MaxChangeBetweenMeasurements = 1.25;
+    /// <summary>The change of the resident size, relative to the distinct pages, because all of the new pages may be private.</summary>
+    private const double MaxChangeBetweenMeasurements = 0.2;
+
+    /// <summary>A pool that keeps changing may cost this many times as much as a stable one.</summary>
+    private const int ChangeCostFactor = 10;
 
     /// <summary>The interval doubles up to the maximum while the result changes by less than this.</summary>
     private const double StableChange = 0.05;
@@ -20,11 +24,10 @@ internal sealed class PoolMemory
     private long _residentPages;
     private int _intervalTicks = MinIntervalTicks;
     private long _nextMeasurementTick;
+    private long _earliestMeasurementTick;
+    private bool _isAwaitingMeasurement;
 
     public MemoryAccuracy Accuracy { get; private set; } = MemoryAccuracy.Pending;
-
-    /// <summary>Gets whether the size has changed too much for the last measurement, and the next one is under way.</summary>
-    public bool IsOutdated { get; private set; }
 
     public static long SumResidentPages(List<TrackedProcess> processes)
     {
@@ -39,19 +42,22 @@ internal sealed class PoolMemory
 
     public bool IsExpired(long tick) => tick >= _nextMeasurementTick;
 
+    /// <summary>Determines whether the size has changed too much for the last measurement.</summary>
+    public bool IsOutdated(List<TrackedProcess> processes) => _isAwaitingMeasurement || HasChanged(SumResidentPages(processes));
+
     public bool NeedsMeasurement(List<TrackedProcess> processes, long tick) =>
-        processes.Count > 1 && SumResidentPages(processes) is > 0 and var pages && (IsExpired(tick) || HasChanged(pages));
+        processes.Count > 1 && SumResidentPages(processes) is > 0 and var pages
+        && (IsExpired(tick) || (tick >= _earliestMeasurementTick && HasChanged(pages)));
 
     public long GetDistinctPages(List<TrackedProcess> processes)
     {
-        var residentPages = SumResidentPages(processes);
-        var pages = (long)Math.Round(residentPages * _distinctShare);
-        if (Accuracy == MemoryAccuracy.Measured && !IsOutdated && !HasChanged(residentPages))
+        var pages = (long)Math.Round(SumResidentPages(processes) * _distinctShare);
+        if (Accuracy == MemoryAccuracy.Measured && !IsOutdated(processes))
         {
             return pages;
         }
 
-        // The share is too low after most workers have exited.
+        // The share is too low after most workers have exited, or one has grown.
         foreach (var process in processes)
         {
             pages = Math.Max(pages, process.ResidentPages);
@@ -65,7 +71,7 @@ internal sealed class PoolMemory
     /// <param name="estimatedShare">The share to use unless there is a measurement.</param>
     public void BeginMeasurement(long residentPages, double estimatedShare, long tick)
     {
-        IsOutdated |= HasChanged(residentPages);
+        _isAwaitingMeasurement |= HasChanged(residentPages);
         _residentPages = residentPages;
         _nextMeasurementTick = tick + _intervalTicks;
         if (Accuracy != MemoryAccuracy.Measured)
@@ -80,14 +86,15 @@ internal sealed class PoolMemory
     public void EndMeasurement(PoolMeasurement measurement, long tick)
     {
         var share = measurement.DistinctShare ?? _distinctShare;
-        var isStable = !IsOutdated && Math.Abs(share - _distinctShare) <= StableChange * share;
+        var isStable = !_isAwaitingMeasurement && Math.Abs(share - _distinctShare) <= StableChange * share;
         _intervalTicks = isStable ? Math.Min(MaxIntervalTicks, 2 * _intervalTicks) : MinIntervalTicks;
         _nextMeasurementTick = tick + _intervalTicks + measurement.CostTicks;
+        _earliestMeasurementTick = tick + (measurement.CostTicks / ChangeCostFactor);
         _distinctShare = share;
         Accuracy = measurement.IsComplete ? MemoryAccuracy.Measured : MemoryAccuracy.Estimated;
-        IsOutdated = false;
+        _isAwaitingMeasurement = false;
     }
 
     private bool HasChanged(long pages) =>
-        pages > _residentPages * MaxChangeBetweenMeasurements || pages * MaxChangeBetweenMeasurements < _residentPages;
+        Math.Abs(pages - _residentPages) > MaxChangeBetweenMeasurements * _residentPages * _distinctShare;
 }

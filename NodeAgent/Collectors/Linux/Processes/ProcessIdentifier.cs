@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using ClusterMonitor.NodeAgent.Collectors.Programs;
-using ClusterMonitor.NodeAgent.Helper;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Processes;
 
@@ -9,9 +8,6 @@ internal sealed class ProcessIdentifier(ProcessCgroups cgroups, WorkingDirectory
 {
     private const int MaxIntervalScans = 60;
     private const int MaxIntervalScansWithPatterns = 5;
-
-    /// <summary>Most scripts end sooner, and are not worth a request to the helper.</summary>
-    private const int MinScansBeforeRequest = 2;
 
     private readonly List<ProcessRead> _reads = [];
     private ImmutableArray<string> _patterns = [];
@@ -138,6 +134,11 @@ internal sealed class ProcessIdentifier(ProcessCgroups cgroups, WorkingDirectory
         var isProvisional = line.IsEmpty;
         var isNamePending = false;
         var name = ProgramNamer.GetName(line, kernelName, new ProcessLocation(GetWorkingDirectory, GetService));
+        if (isNamePending)
+        {
+            name = new ProgramName(name.Executable, ProgramMetrics.UnknownDirectory + name.Script);
+        }
+
         var isBootstrap = line.HasInlineCode || line.Script.StartsWith("joblib.externals.loky.", StringComparison.Ordinal);
 
         // A short command can exit during the scan. It has most likely run as the user of its parent.
@@ -147,7 +148,7 @@ internal sealed class ProcessIdentifier(ProcessCgroups cgroups, WorkingDirectory
         {
             UserId = hasExited ? lastKnown.UserId : cgroup.ContainerOwner ?? (uint)userId,
             IsContainerAccount = hasExited ? lastKnown.IsContainerAccount : cgroup is { Container: not null, ContainerOwner: null },
-            FormerName = ProgramNamer.GetFormerName(line, kernelName),
+            FormerName = isNamePending ? "" : ProgramNamer.GetFormerName(line, kernelName),
             Interpreter = line.Script.Length > 0 ? line.Interpreter : null,
             IsBootstrap = isBootstrap,
             Matches = commandLine is null ? null : Match(line, name),
@@ -162,7 +163,9 @@ internal sealed class ProcessIdentifier(ProcessCgroups cgroups, WorkingDirectory
         {
             // A server can fork workers faster than the helper is asked.
             var source = IsForkedByParent(process) ? process.Parent!.Leader ?? process.Parent : process;
-            var directory = read.WorkingDirectory ?? directories.Find(source, mayRequest: process.Schedule.Age >= MinScansBeforeRequest);
+
+            // Most scripts end before the second scan, and are not worth a request.
+            var directory = directories.Find(source, mayRequest: process.Schedule.Age > 0);
             isNamePending = directory is null;
             return directory ?? "";
         }
@@ -195,12 +198,6 @@ internal sealed class ProcessIdentifier(ProcessCgroups cgroups, WorkingDirectory
 
         public byte[]? CommandLine { get; private set; }
 
-        public string? WorkingDirectory { get; private set; }
-
-        public override void Execute()
-        {
-            CommandLine = ProcessFileRead.ReadAll(Path);
-            WorkingDirectory = ReadWorkingDirectoriesTask.Read(process.Directory);
-        }
+        public override void Execute() => CommandLine = ProcessFileRead.ReadAll(Path);
     }
 }

@@ -13,7 +13,7 @@ internal sealed record ProcessIdentity(ProgramName Name)
     /// <summary>Gets whether the user ID belongs to the image of a container, and therefore not to an account of the host.</summary>
     public bool IsContainerAccount { get; init; }
 
-    /// <summary>Gets whether the name can still change, because the helper has not returned the working directory yet.</summary>
+    /// <summary>Gets whether the name can still change, because the directory of the script is not known yet.</summary>
     public bool IsNamePending { get; init; }
 
     /// <summary>Gets the name that the program had before version 0.8.0.</summary>

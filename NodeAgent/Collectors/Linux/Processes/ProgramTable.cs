@@ -29,6 +29,11 @@ internal sealed class ProgramTable(ProcessSources sources)
             program.Reset();
         }
 
+        foreach (var process in scanner.Exited)
+        {
+            process.Program?.HasCompletedRun = true;
+        }
+
         foreach (var process in scanner.Processes)
         {
             var account = sources.Users.Get(process.Identity);

@@ -15,6 +15,9 @@ internal sealed class ProgramUsage(ProgramId id, ProgramName name)
 
     public PoolMemory Pool { get; } = new();
 
+    /// <summary>Gets or sets whether a process has exited under this name, which is then final even if it lacks a directory.</summary>
+    public bool HasCompletedRun { get; set; }
+
     /// <summary>Gets whether the program has processes, or has used CPU time since the previous scan.</summary>
     public bool IsActive => Processes.Count > 0 || _cpuTicks > 0;
 
@@ -52,7 +55,7 @@ internal sealed class ProgramUsage(ProgramId id, ProgramName name)
     public ProgramReading ToReading(TimeSpan interval) =>
         new(id, ProcessCollector.ToCpuPermyriad(_cpuTicks, interval) / 10_000.0, Processes.Count > 0 ? GetMemory().Bytes : null)
         {
-            IsNamePending = Processes.Count > 0 && Processes.TrueForAll(process => process.IsNamePending),
+            IsNamePending = Processes.Count > 0 && !HasCompletedRun && Processes.TrueForAll(process => process.IsNamePending),
         };
 
     /// <param name="interval">The time between the last two scans.</param>
@@ -66,7 +69,7 @@ internal sealed class ProgramUsage(ProgramId id, ProgramName name)
             Script = name.Script,
             Count = Processes.Count,
             User = _user,
-            IsMemoryEstimated = memory.Accuracy != MemoryAccuracy.Measured || (Processes.Count > 1 && Pool.IsOutdated),
+            IsMemoryEstimated = memory.Accuracy != MemoryAccuracy.Measured || (Processes.Count > 1 && Pool.IsOutdated(Processes)),
         };
     }
 }

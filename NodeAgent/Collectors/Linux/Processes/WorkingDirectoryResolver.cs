@@ -3,19 +3,22 @@ using ClusterMonitor.NodeAgent.Helper;
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Processes;
 
 /// <summary>
-/// Asks the helper for the working directories of other users' processes, which require CAP_SYS_PTRACE. This class is thread-safe.
+/// Finds the directories of scripts in the background, because a file system can hang. Those of other users require CAP_SYS_PTRACE, and
+/// are read by the helper. This class is thread-safe.
 /// </summary>
 internal sealed class WorkingDirectoryResolver(string procPath, HelperClient helper, TimeProvider time)
 {
     private const int MaxProcessesPerRequest = 2_000;
 
-    /// <summary>Each request starts a helper process.</summary>
+    /// <summary>Each request can start a helper process, so this many are made at once, and then one per interval.</summary>
+    private const int MaxBurst = 5;
+
     private static readonly TimeSpan RequestInterval = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<int, Entry> _entries = [];
     private readonly List<Entry> _waiting = [];
-    private long? _requestTimestamp;
+    private TimeSpan _nextRequest = TimeSpan.MinValue;
     private bool _isRefused;
 
     /// <summary>Gets a task that completes when the current request has a result.</summary>
@@ -25,6 +28,13 @@ internal sealed class WorkingDirectoryResolver(string procPath, HelperClient hel
     /// <param name="mayRequest">Whether to include the process in the next request.</param>
     public string? Find(TrackedProcess process, bool mayRequest)
     {
+        var current = ScriptDirectoryRead.ReadWorkingDirectory(process.Directory);
+        var environment = current is null ? null : ProcessReadGuard.ReadFile($"{process.Directory}/environ");
+        if (current is not null && ScriptDirectoryRead.FindOtherDirectory(environment, current) is null)
+        {
+            return current;
+        }
+
         // A script can change its directory and then start another program in the same process.
         var program = (process.Stat.StartTicks, process.Stat.Name);
         lock (_lock)
@@ -34,7 +44,7 @@ internal sealed class WorkingDirectoryResolver(string procPath, HelperClient hel
                 return entry.Directory;
             }
 
-            if (_isRefused || !helper.IsAvailable)
+            if (current is null && (_isRefused || !helper.IsAvailable))
             {
                 return "";
             }
@@ -48,13 +58,13 @@ internal sealed class WorkingDirectoryResolver(string procPath, HelperClient hel
         }
     }
 
-    /// <summary>Starts a request for the waiting processes, unless the previous one is too recent.</summary>
+    /// <summary>Starts a request for the waiting processes, unless there have been too many.</summary>
     public void StartRequest()
     {
         lock (_lock)
         {
-            var isTooEarly = _requestTimestamp is { } timestamp && time.GetElapsedTime(timestamp) < RequestInterval;
-            if (_waiting.Count == 0 || isTooEarly || !Completion.IsCompleted)
+            var now = time.GetElapsedTime(0);
+            if (_waiting.Count == 0 || now < _nextRequest || !Completion.IsCompleted)
             {
                 return;
             }
@@ -69,7 +79,8 @@ internal sealed class WorkingDirectoryResolver(string procPath, HelperClient hel
             _waiting.RemoveRange(0, entries.Count);
             if (entries.Count > 0)
             {
-                _requestTimestamp = time.GetTimestamp();
+                var earliest = now - ((MaxBurst - 1) * RequestInterval);
+                _nextRequest = (_nextRequest > earliest ? _nextRequest : earliest) + RequestInterval;
                 Completion = Task.Run(() => RequestAsync(entries));
             }
         }
@@ -77,13 +88,21 @@ internal sealed class WorkingDirectoryResolver(string procPath, HelperClient hel
 
     private async Task RequestAsync(List<Entry> entries)
     {
+        var pids = entries.ConvertAll(entry => entry.Pid);
         Dictionary<int, string> directories = [];
         var isRefused = false;
         try
         {
-            var pids = entries.ConvertAll(entry => $"{entry.Pid}");
-            var lines = await helper.RequestWithStartupRetriesAsync(ReadWorkingDirectoriesTask.Name, pids).ConfigureAwait(false);
-            directories = lines.Select(ReadWorkingDirectoriesTask.ParseLine).ToDictionary();
+            directories = ScriptDirectoryRead.ReadAll(procPath, pids);
+            var denied = pids.Except(directories.Keys).Select(pid => $"{pid}").ToList();
+            if (denied.Count > 0 && helper.IsAvailable)
+            {
+                var lines = await helper.RequestWithStartupRetriesAsync(ReadWorkingDirectoriesTask.Name, denied).ConfigureAwait(false);
+                foreach (var (pid, directory) in lines.Select(ReadWorkingDirectoriesTask.ParseLine))
+                {
+                    directories[pid] = directory;
+                }
+            }
         }
         catch (IOException e)
         {
@@ -93,7 +112,7 @@ internal sealed class WorkingDirectoryResolver(string procPath, HelperClient hel
 
         lock (_lock)
         {
-            _isRefused = isRefused;
+            _isRefused |= isRefused;
             foreach (var entry in entries)
             {
                 entry.Directory = directories.GetValueOrDefault(entry.Pid, "");

@@ -51,7 +51,7 @@ internal static class MissingSeries
             return MissingReason.SourceFailed;
         }
 
-        var isPending = metric.Name == ProgramMetrics.Memory
+        var isPending = metric.Name is ProgramMetrics.Memory or UserMetrics.Memory
             && ProgramSubject.Find(metric.Name, metric.Attributes)?.IsMemoryPending(latest) is true;
         return isPending ? MissingReason.Unknown : MissingReason.Stopped;
     }

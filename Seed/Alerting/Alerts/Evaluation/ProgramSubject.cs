@@ -34,17 +34,21 @@ internal sealed record ProgramSubject(string Program, string User)
         string? Get(string key) => attributes.FirstOrDefault(attribute => attribute.Key == key).Value;
     }
 
-    public static bool ReadsMemory(Condition condition) => GetMetrics(condition).Contains(ProgramMetrics.Memory);
+    public static bool ReadsMemory(Condition condition) =>
+        GetMetrics(condition).Any(metric => metric is ProgramMetrics.Memory or UserMetrics.Memory);
 
     public bool IsFollowed(NodeSampleReceived latest) => latest.Schema.Descriptors.Any(
         series => (ProgramMetrics.IsProgramMetric(series.Name) || UserMetrics.IsUserMetric(series.Name)) && Matches(series));
 
     public bool IsMemoryEstimated(NodeSampleReceived latest) => GetValues(latest, ProgramMetrics.MemoryEstimated).Contains(1);
 
-    /// <summary>Returns whether the program is running without a memory value, as a pool does until it has been measured.</summary>
-    public bool IsMemoryPending(NodeSampleReceived latest) =>
-        GetValues(latest, ProgramMetrics.Cpu).Zip(GetValues(latest, ProgramMetrics.Memory))
+    /// <summary>Returns whether there is a CPU value but no memory value, which is the case until a pool has been measured.</summary>
+    public bool IsMemoryPending(NodeSampleReceived latest)
+    {
+        var (cpu, memory) = Program.Length > 0 ? (ProgramMetrics.Cpu, ProgramMetrics.Memory) : (UserMetrics.Cpu, UserMetrics.Memory);
+        return GetValues(latest, cpu).Zip(GetValues(latest, memory))
             .Any(values => values is (not MetricValue.Missing, MetricValue.Missing));
+    }
 
     public override string ToString()
     {

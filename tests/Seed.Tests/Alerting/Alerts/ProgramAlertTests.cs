@@ -98,6 +98,17 @@ public sealed class ProgramAlertTests
     }
 
     [Fact]
+    public void The_alert_of_a_user_stays_open_while_their_memory_is_being_measured()
+    {
+        var (cpu, memory) = (UserMetrics.DescribeCpu("ann"), UserMetrics.DescribeMemory("ann"));
+        var scenario = Start("rules.x { metric = user.memory.usage, above = 1MB }", (cpu, 0), (memory, 50));
+
+        scenario.SetMetrics("a", (cpu, 0), (memory, MetricValue.Missing)).Advance(300);
+
+        Assert.Equal(AlertState.Unknown, scenario.GetAlert("a1").State);
+    }
+
+    [Fact]
     public void The_text_of_a_memory_alert_says_whether_the_value_is_an_estimate()
     {
         var flag = ProgramMetrics.DescribeMemoryEstimated("train.py", "ann");

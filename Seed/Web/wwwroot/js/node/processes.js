@@ -94,8 +94,8 @@ export function initTopProcesses(nodeName) {
     const { pid, name, script, count, user } = process;
     return h('tr', {},
       h('td', {},
-        renderLink(nodeName, process, [name, script, count && `×${count}`].filter(Boolean).join(' ')),
-        h('span', { class: 'sub' }, [user, pid !== null && `PID ${pid}`].filter(Boolean).join(' · '))),
+        renderLink(nodeName, process, [name, script].filter(Boolean).join(' ')),
+        h('span', { class: 'sub' }, [user, pid === null ? `${count} processes` : `PID ${pid}`].filter(Boolean).join(' · '))),
       renderUsage(process));
   });
   /** @type {Process[]} */
