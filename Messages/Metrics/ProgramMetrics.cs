@@ -26,6 +26,9 @@ public static class ProgramMetrics
     /// <summary>Precedes the name of a script until its directory is known.</summary>
     public const string UnknownDirectory = ".../";
 
+    /// <summary>The number of characters at the end of a name that remain if it is too long.</summary>
+    public const int KeptTailLength = 30;
+
     /// <summary>The characters that have a meaning in selectors and patterns.</summary>
     private static readonly SearchValues<char> ReservedCharacters = SearchValues.Create(",{}*?!\"'");
 
@@ -64,6 +67,13 @@ public static class ProgramMetrics
         }
 
         return name.Length == 0 ? "_" : name;
+    }
+
+    /// <summary>Determines whether a script that starts with <see cref="UnknownDirectory"/> can be that of a final name.</summary>
+    public static bool MayBeSameScript(string pendingScript, string finalName)
+    {
+        var file = pendingScript.Replace(UnknownDirectory, "", StringComparison.Ordinal);
+        return finalName.Contains(file[Math.Max(0, file.Length - KeptTailLength)..], StringComparison.Ordinal);
     }
 
     private static MetricDescriptor Describe(string metric, string unit, int scale, string program, string user) => user.Length == 0

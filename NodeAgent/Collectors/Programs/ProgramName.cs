@@ -6,7 +6,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Programs;
 internal sealed record ProgramName
 {
     private const int HeadLength = 24;
-    private const int TailLength = 30;
+    private const int TailLength = ProgramMetrics.KeptTailLength;
 
     /// <param name="executable">The executable, interpreter or server, such as <c>python3</c>.</param>
     /// <param name="script">What it runs, such as <c>shop/report.py</c>, or an empty string.</param>

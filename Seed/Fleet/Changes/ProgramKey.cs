@@ -10,15 +10,8 @@ internal readonly record struct ProgramKey(string Name, string Script, string Us
         new(process.Name, process.Script, process.User == UserMetrics.SystemAccounts ? "" : process.User);
 
     /// <summary>Determines whether this is the name that one of the other programs had until its directory was known.</summary>
-    public bool IsSuperseded(IEnumerable<ProgramKey> others)
-    {
-        if (!HasUnknownDirectory)
-        {
-            return false;
-        }
+    public bool IsSuperseded(IEnumerable<ProgramKey> others) => HasUnknownDirectory && others.Any(MayBecome);
 
-        var (name, file, user) = (Name, Script[ProgramMetrics.UnknownDirectory.Length..], User);
-        return others.Any(other => !other.HasUnknownDirectory && (other.Name, other.User) == (name, user)
-            && other.Script.Contains(file, StringComparison.Ordinal));
-    }
+    private bool MayBecome(ProgramKey other) =>
+        !other.HasUnknownDirectory && (other.Name, other.User) == (Name, User) && ProgramMetrics.MayBeSameScript(Script, other.Script);
 }

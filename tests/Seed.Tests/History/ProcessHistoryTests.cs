@@ -54,16 +54,18 @@ public sealed class ProcessHistoryTests : ArchiveTestBase
             "peak memory: python3 report.py ×4, 128 MiB", TopConsumers.DescribeMemory([SampleColumns.Of(Array.Empty<int>(), samples)]));
     }
 
-    [Fact]
-    public void Peak_memory_lists_a_script_without_its_directory_only_if_that_never_became_known()
+    [Theory]
+    [InlineData(".../report.py", "shop/report.py")]
+    [InlineData(".../nightly_recommendation_worker.py", "customer-analyti~fa25~ghtly_recommendation_worker.py")]
+    public void Peak_memory_lists_a_script_without_its_directory_only_if_that_never_became_known(string pending, string final)
     {
         Sample[] samples =
         [
-            new(0, [], [Script with { Script = ".../report.py" }, Script with { Script = ".../spike.py" }]),
-            new(1000, [], [Script with { Script = "shop/report.py", ResidentBytes = 1 << 27 }]),
+            new(0, [], [Script with { Script = pending }, Script with { Script = ".../spike.py" }]),
+            new(1000, [], [Script with { Script = final, ResidentBytes = 1 << 27 }]),
         ];
         Assert.Equal(
-            "peak memory: python3 .../spike.py ×4, 1.00 GiB; python3 shop/report.py ×4, 128 MiB",
+            $"peak memory: python3 .../spike.py ×4, 1.00 GiB; python3 {final} ×4, 128 MiB",
             TopConsumers.DescribeMemory([SampleColumns.Of(Array.Empty<int>(), samples)]));
     }
 

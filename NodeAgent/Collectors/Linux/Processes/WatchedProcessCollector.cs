@@ -83,8 +83,7 @@ internal sealed class WatchedProcessCollector(ProcessCollector source, WatchList
 
     /// <summary>The final name has a directory before the script, or a service after it.</summary>
     private static bool MayBeFinalName(string pattern, ProgramName name) =>
-        pattern.StartsWith($"{name.Executable} ", StringComparison.Ordinal)
-        && pattern.Contains(name.Script.Replace(ProgramMetrics.UnknownDirectory, "", StringComparison.Ordinal), StringComparison.Ordinal);
+        pattern.StartsWith($"{name.Executable} ", StringComparison.Ordinal) && ProgramMetrics.MayBeSameScript(name.Script, pattern);
 
     /// <summary>Judges by the thread name, so that an unrelated process that hangs does not hide an outage.</summary>
     private static bool MayMatch(string pattern, TrackedProcess process)
