@@ -1,5 +1,3 @@
-using ClusterMonitor.NodeAgent.Collectors.Linux.Processes;
-
 namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>Writes the directories in which the given processes were started, as "PID PATH".</summary>
@@ -7,12 +5,36 @@ internal static class ReadWorkingDirectoriesTask
 {
     public const string Name = "directories";
 
+    private const int MaxBlockedReads = 3;
+
+    /// <summary>A read blocks while a network file system hangs. It ends when the helper exits.</summary>
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(2);
+
     public static async Task RunAsync(HelperRequest request)
     {
-        var pids = request.Arguments.Select(ListSocketsTask.ParsePid).ToList();
-        foreach (var (pid, directory) in ScriptDirectoryRead.ReadAll($"{request.Root}/proc", pids))
+        var blockedCount = 0;
+        foreach (var pid in request.Arguments.Select(ListSocketsTask.ParsePid))
         {
-            await request.WriteLineAsync(FormattableString.Invariant($"{pid} {directory}")).ConfigureAwait(false);
+            var path = $"{request.Root}/proc/{pid}";
+            var directory = ScriptDirectory.ReadWorkingDirectory(path);
+            try
+            {
+                if (blockedCount < MaxBlockedReads)
+                {
+                    var read = Task.Run(() => ScriptDirectory.Read(path));
+                    directory = await read.WaitAsync(ReadTimeout, request.Time, request.CancellationToken).ConfigureAwait(false);
+                }
+            }
+            catch (TimeoutException)
+            {
+                request.Log($"Process {pid} or its file system hangs, so it is named after its current directory");
+                blockedCount++;
+            }
+
+            if (directory is not null)
+            {
+                await request.WriteLineAsync(FormattableString.Invariant($"{pid} {directory}")).ConfigureAwait(false);
+            }
         }
     }
 

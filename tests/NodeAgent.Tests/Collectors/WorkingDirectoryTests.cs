@@ -141,6 +141,23 @@ public sealed class WorkingDirectoryTests : IDisposable
         Assert.Equal("python3 etl/load.py", _tree.GetName(10));
     }
 
+    [Theory]
+    [InlineData(10, true, "node index.js (store)")]
+    [InlineData(10, false, "node index.js (store)")]
+    [InlineData(9, true, "node shop/index.js")]
+    [InlineData(9, false, "node shop/index.js")]
+    public async Task Only_the_process_that_systemd_has_started_is_named_after_its_service(int mainPid, bool needsHelper, string expected)
+    {
+        var process = new FakeProcess(10, "node", "node|index.js") { Cgroup = "system.slice/store.service" };
+        var host = needsHelper ? _privileged : _tree;
+        _tree.With(process);
+        host.With(process with { WorkingDirectory = "/srv/shop" });
+        host.Files.WithFile("proc/10/environ", $"SYSTEMD_EXEC_PID={mainPid}\0");
+
+        await ResolveAsync();
+        Assert.Equal(expected, _tree.GetName(10));
+    }
+
     [Fact]
     public void A_busy_script_that_always_ends_before_its_directory_is_known_gets_a_series()
     {

@@ -28,11 +28,11 @@ internal sealed class WorkingDirectoryResolver(string procPath, HelperClient hel
     /// <param name="mayRequest">Whether to include the process in the next request.</param>
     public string? Find(TrackedProcess process, bool mayRequest)
     {
-        var current = ScriptDirectoryRead.ReadWorkingDirectory(process.Directory);
+        var current = ScriptDirectory.ReadWorkingDirectory(process.Directory);
         var environment = current is null ? null : ProcessReadGuard.ReadFile($"{process.Directory}/environ");
-        if (current is not null && ScriptDirectoryRead.FindOtherDirectory(environment, current) is null)
+        if (current is not null && ScriptDirectory.FindWithoutAccess(process.Directory, current, environment ?? []) is { } directory)
         {
-            return current;
+            return directory;
         }
 
         // A script can change its directory and then start another program in the same process.
@@ -93,7 +93,7 @@ internal sealed class WorkingDirectoryResolver(string procPath, HelperClient hel
         var isRefused = false;
         try
         {
-            directories = ScriptDirectoryRead.ReadAll(procPath, pids);
+            directories = ReadWithoutHelper(pids);
             var denied = pids.Except(directories.Keys).Select(pid => $"{pid}").ToList();
             if (denied.Count > 0 && helper.IsAvailable)
             {
@@ -118,6 +118,30 @@ internal sealed class WorkingDirectoryResolver(string procPath, HelperClient hel
                 entry.Directory = directories.GetValueOrDefault(entry.Pid, "");
             }
         }
+    }
+
+    private Dictionary<int, string> ReadWithoutHelper(List<int> pids)
+    {
+        var reads = pids.ConvertAll(pid => new DirectoryRead($"{procPath}/{pid}"));
+        using var guard = new ProcessReadGuard();
+        guard.Run([.. reads]);
+        Dictionary<int, string> directories = [];
+        foreach (var (pid, read) in pids.Zip(reads))
+        {
+            if ((read.IsComplete ? read.Result : ScriptDirectory.ReadWorkingDirectory($"{procPath}/{pid}")) is { } directory)
+            {
+                directories[pid] = directory;
+            }
+        }
+
+        return directories;
+    }
+
+    private sealed class DirectoryRead(string processPath) : ProcessRead($"{processPath}/cwd")
+    {
+        public string? Result { get; private set; }
+
+        public override void Execute() => Result = ScriptDirectory.Read(processPath);
     }
 
     private sealed class Entry(int pid, (long StartTicks, ProcessName Name) program)
