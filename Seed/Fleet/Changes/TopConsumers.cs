@@ -12,17 +12,19 @@ internal static class TopConsumers
     public static string? DescribeMemory(IEnumerable<SampleColumns> runs)
     {
         var peaks = new Dictionary<ProgramKey, ProcessSample>();
-        var samples = runs.SelectMany(run => run.Processes).SelectMany(processes => processes).ToList();
 
-        // The estimate before the first measurement of a pool can be several times too high.
-        var measured = samples.Where(pool => pool is { Count: > 1, IsMemoryEstimated: false })
-            .Select(pool => ProgramKey.From(pool))
-            .ToHashSet();
-        foreach (var process in samples)
+        // An estimate can be several times too high, so it counts only if the pool was not measured afterward.
+        var measured = new HashSet<ProgramKey>();
+        foreach (var process in runs.SelectMany(run => run.Processes).SelectMany(processes => processes).Reverse())
         {
             var program = ProgramKey.From(process);
+            if (process is { Count: > 1, IsMemoryEstimated: false })
+            {
+                measured.Add(program);
+            }
+
             var isSuperseded = process.IsMemoryEstimated && measured.Contains(program);
-            if (!isSuperseded && process.ResidentBytes > peaks.GetValueOrDefault(program).ResidentBytes)
+            if (!isSuperseded && process.ResidentBytes >= Math.Max(1, peaks.GetValueOrDefault(program).ResidentBytes))
             {
                 peaks[program] = process;
             }

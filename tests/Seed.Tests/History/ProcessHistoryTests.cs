@@ -54,6 +54,16 @@ public sealed class ProcessHistoryTests : ArchiveTestBase
             "peak memory: python3 report.py ×4, 128 MiB", TopConsumers.DescribeMemory([SampleColumns.Of(Array.Empty<int>(), samples)]));
     }
 
+    [Fact]
+    public void Peak_memory_includes_the_growth_of_a_pool_since_its_last_measurement()
+    {
+        Sample[] samples =
+            [new(0, [], [Script with { ResidentBytes = 1 << 27 }]), new(1000, [], [Script with { IsMemoryEstimated = true }])];
+        Assert.Equal(
+            "peak memory: python3 report.py ×4, an estimated 1.00 GiB",
+            TopConsumers.DescribeMemory([SampleColumns.Of(Array.Empty<int>(), samples)]));
+    }
+
     [Theory]
     [InlineData(".../report.py", "shop/report.py")]
     [InlineData(".../nightly_recommendation_worker.py", "customer-analyti~fa25~ghtly_recommendation_worker.py")]
