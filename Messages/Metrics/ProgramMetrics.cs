@@ -23,10 +23,10 @@ public static class ProgramMetrics
     /// <summary>The length at which process lists truncate a name, so that such a name still identifies its series.</summary>
     public const int MaxNameLength = 60;
 
-    /// <summary>Precedes the name of a script until its directory is known.</summary>
+    /// <summary>The prefix of the name of a script whose directory is not known yet.</summary>
     public const string UnknownDirectory = ".../";
 
-    /// <summary>The number of characters at the end of a name that remain if it is too long.</summary>
+    /// <summary>The number of trailing characters that are kept when a name is shortened.</summary>
     public const int KeptTailLength = 30;
 
     /// <summary>The characters that have a meaning in selectors and patterns.</summary>
@@ -69,7 +69,9 @@ public static class ProgramMetrics
         return name.Length == 0 ? "_" : name;
     }
 
-    /// <summary>Determines whether a script that starts with <see cref="UnknownDirectory"/> can be that of a final name.</summary>
+    /// <summary>
+    /// Determines whether a script name that starts with <see cref="UnknownDirectory"/> can refer to the same script as a final name.
+    /// </summary>
     public static bool MayBeSameScript(string pendingScript, string finalName)
     {
         var file = pendingScript.Replace(UnknownDirectory, "", StringComparison.Ordinal);

@@ -18,7 +18,7 @@ public static class UserMetrics
     /// <summary>Stands for the people who have no series of their own.</summary>
     public const string OtherPeople = "(others)";
 
-    /// <summary>Stands for all users in an <see cref="AlertingProgram"/>. No series has this value.</summary>
+    /// <summary>The value that represents all users in an <see cref="AlertingProgram"/>. No series has this value.</summary>
     public const string AllUsers = "*";
 
     /// <summary>Determines whether a metric is <see cref="Cpu"/> or <see cref="Memory"/>.</summary>

@@ -7,7 +7,9 @@ internal static class ReadWorkingDirectoriesTask
 
     private const int MaxBlockedReads = 3;
 
-    /// <summary>A read blocks while a network file system hangs. It ends when the helper exits.</summary>
+    /// <summary>
+    /// The time limit for a read, which blocks while a network file system hangs. A blocked read ends when the helper exits.
+    /// </summary>
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(2);
 
     public static async Task RunAsync(HelperRequest request)

@@ -7,7 +7,7 @@ namespace ClusterMonitor.NodeAgent.Helper;
 /// </summary>
 internal static class ScriptDirectory
 {
-    /// <summary>The script follows the options of its interpreter.</summary>
+    /// <summary>The maximum number of arguments to search for the script, which follows the options of its interpreter.</summary>
     private const int MaxArguments = 10;
 
     /// <summary>Returns null if the process has exited or access is denied. The directory itself is not accessed.</summary>

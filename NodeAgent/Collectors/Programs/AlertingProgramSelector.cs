@@ -45,7 +45,7 @@ internal sealed class AlertingProgramSelector(IProgramSource source)
             {
                 currentNames ??= source.RenamedPrograms.ToLookup(names => names.Former, names => names.Current, StringComparer.Ordinal);
 
-                // A sum already includes the series of people.
+                // A sum already includes the per-user series that have the same name, so adding them would count them twice.
                 var names = isSum ? currentNames[name] : currentNames[name].Append(name);
                 _successors[program] = [.. names.Distinct().SelectMany(current => runningByName[current])];
             }

@@ -198,7 +198,7 @@ internal sealed class ProgramCollector(IProgramSource source, WatchList watched)
         }
     }
 
-    /// <summary>Finds the names in rules that match no program because it is hidden, or has been renamed in version 0.8.0.</summary>
+    /// <summary>Finds the names in rules that match no program because the program is hidden or was renamed in version 0.8.0.</summary>
     private IEnumerable<CollectorError> FindBlindRules()
     {
         var current = _programs.FindAll(id => _alertingPrograms.FindSuccessors(id) is null);

@@ -148,7 +148,7 @@ internal sealed class ProcessesView : IView
             note += $", {ProcessFormatter.EstimateLegend}";
         }
 
-        // The frame takes eight columns, and the name of the node matters more than this legend.
+        // The legend is omitted if it would truncate the node name in the title. The frame takes eight columns.
         var title = $"processes on {nodeName}{(_rows.Filter.Length > 0 ? $": {_rows.Filter}" : "")}";
         var extendedNote = $"{note}, {ProcessFormatter.SharedMemoryLegend}";
         var rows = _rows.Rows.Select(row => (nodeName, row.Name, row.Process.User, row.Process.ResidentBytes));

@@ -8,10 +8,13 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Processes;
 /// </summary>
 internal sealed class PoolMemory
 {
-    /// <summary>The change of the resident size, relative to the distinct pages, because all of the new pages may be private.</summary>
+    /// <summary>
+    /// The change in resident size that makes a measurement outdated. It is a fraction of the distinct pages, because all of the new pages
+    /// may be private.
+    /// </summary>
     private const double MaxChangeBetweenMeasurements = 0.2;
 
-    /// <summary>A pool that keeps changing may cost this many times as much as a stable one.</summary>
+    /// <summary>The factor by which the measurements of a changing pool may exceed the cost limit for a stable pool.</summary>
     private const int ChangeCostFactor = 10;
 
     /// <summary>The interval doubles up to the maximum while the result changes by less than this.</summary>
@@ -42,7 +45,7 @@ internal sealed class PoolMemory
 
     public bool IsExpired(long tick) => tick >= _nextMeasurementTick;
 
-    /// <summary>Determines whether the size has changed too much for the last measurement.</summary>
+    /// <summary>Determines whether the resident size has changed so much that the last measurement no longer applies.</summary>
     public bool IsOutdated(List<TrackedProcess> processes) => _isAwaitingMeasurement || HasChanged(SumResidentPages(processes));
 
     public bool NeedsMeasurement(List<TrackedProcess> processes, long tick) =>
@@ -57,7 +60,7 @@ internal sealed class PoolMemory
             return pages;
         }
 
-        // The share is too low after most workers have exited, or one has grown.
+        // The share is too low after most workers have exited or one has grown, so the largest resident set is the lower bound.
         foreach (var process in processes)
         {
             pages = Math.Max(pages, process.ResidentPages);

@@ -78,7 +78,10 @@ internal sealed class ProcessIdentifier(ProcessCgroups cgroups, WorkingDirectory
         return isBootstrap || IsForkedByParent(process) ? leader : null;
     }
 
-    /// <summary>PID 1 also adopts the daemons that other processes fork.</summary>
+    /// <summary>
+    /// Determines whether a process was forked by its running parent. PID 1 is excluded because it also adopts daemons that other processes
+    /// have forked.
+    /// </summary>
     private static bool IsForkedByParent(TrackedProcess process) =>
         process is { Stat.IsForked: true, Parent: { HasExited: false, Pid: not 1 } };
 
@@ -161,10 +164,10 @@ internal sealed class ProcessIdentifier(ProcessCgroups cgroups, WorkingDirectory
 
         string GetWorkingDirectory()
         {
-            // A server can fork workers faster than the helper is asked.
+            // A forked worker uses the directory of its parent, because a server can fork faster than the helper can be queried.
             var source = IsForkedByParent(process) ? process.Parent!.Leader ?? process.Parent : process;
 
-            // Most scripts end before the second scan, and are not worth a request.
+            // Most scripts exit before the second scan, so the request is deferred until then.
             var directory = directories.Find(source, mayRequest: process.Schedule.Age > 0);
             isNamePending = directory is null;
             return directory ?? "";

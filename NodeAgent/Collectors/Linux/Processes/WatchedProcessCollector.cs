@@ -81,7 +81,10 @@ internal sealed class WatchedProcessCollector(ProcessCollector source, WatchList
         return isUnreadable || isPending ? null : count;
     }
 
-    /// <summary>The final name has a directory before the script, or a service after it.</summary>
+    /// <summary>
+    /// Determines whether a pattern can be the final form of a pending name, which gains a directory before the script or a service after
+    /// it.
+    /// </summary>
     private static bool MayBeFinalName(string pattern, ProgramName name) =>
         pattern.StartsWith($"{name.Executable} ", StringComparison.Ordinal) && ProgramMetrics.MayBeSameScript(name.Script, pattern);
 

@@ -10,7 +10,10 @@ internal sealed class WorkingDirectoryResolver(string procPath, HelperClient hel
 {
     private const int MaxProcessesPerRequest = 2_000;
 
-    /// <summary>Each request can start a helper process, so this many are made at once, and then one per interval.</summary>
+    /// <summary>
+    /// The maximum number of requests in a burst, after which one is allowed per interval. Requests are limited because each one can start
+    /// a helper process.
+    /// </summary>
     private const int MaxBurst = 5;
 
     private static readonly TimeSpan RequestInterval = TimeSpan.FromSeconds(10);
@@ -58,7 +61,7 @@ internal sealed class WorkingDirectoryResolver(string procPath, HelperClient hel
         }
     }
 
-    /// <summary>Starts a request for the waiting processes, unless there have been too many.</summary>
+    /// <summary>Starts a request for the waiting processes, unless one is in progress or the rate limit has been reached.</summary>
     public void StartRequest()
     {
         lock (_lock)

@@ -67,7 +67,9 @@ internal sealed class AlertTextRenderer(
         ? Math.Min(evaluatedMs, instance?.NoValueSinceMs ?? node.LatestSampleAtMs ?? evaluatedMs)
         : null;
 
-    /// <summary>A restarted agent no longer knows the victim of an OOM kill, so an open alert must keep its text.</summary>
+    /// <summary>
+    /// Gets whether the victim of an OOM kill is unknown, as it is after the agent restarts. An open alert must then keep its text.
+    /// </summary>
     public bool IsVictimUnknown =>
         instance is not null && WorkloadReason.DescribeVictim(instance.Target, node.AgentMetricsEvaluator) is WorkloadReason.UnknownVictim;
 

@@ -114,7 +114,10 @@ internal sealed class TransitionLog(IReadOnlyDictionary<string, NodeEvaluationSt
         }
     }
 
-    /// <summary>An agent before 0.8.0 can stop following a running program.</summary>
+    /// <summary>
+    /// Describes a program whose series has ended. It may still be running, because an agent before version 0.8.0 can stop measuring a
+    /// running program.
+    /// </summary>
     private static string DescribeUnmeasuredProgram(ProgramSubject program) => $"{program} is no longer measured, so its state is unknown";
 
     private static string GetReason(RuleInstance? instance, ConditionState state, ConditionTransition step) => step switch
